@@ -19,7 +19,7 @@ export const BLOCK_REASONS = {
   Settling: 'It has just migrated or started, so its statistics are stale.',
   KubernetesNode: 'It is a Kubernetes Node, and it or another control-plane Node is cordoned or not Ready.',
   NodeUnavailable: 'Its node is offline or in maintenance, or could not be read.',
-  RefusedByProxmox: 'Proxmox refuses to migrate it. The Proxmox migration dialog shows why.',
+  RefusedByProxmox: "Proxmox's own check refuses to migrate it.",
   NotExamined: 'Its configuration has not been checked yet, or could not be read.',
 
   // High availability
@@ -61,7 +61,7 @@ export const BLOCK_REASONS = {
   TooLittleMemory: 'It has more configured memory than any target node has.',
   HardwareMissing: 'No target node has the pinned CPUs, NUMA nodes or hugepages that it needs.',
   NetworkMissing: 'Every target node lacks a bridge, VNet, VLAN or MTU that it needs.',
-  TargetNotAllowed: 'Proxmox rejects every target node. The Proxmox migration dialog shows why.',
+  TargetNotAllowed: "Proxmox's own migration check rejects every target node.",
   TargetUnavailable: 'No target node accepts guests at the moment.',
   Overcommitted: 'Moving it would overcommit every target node (see `placement.overcommit`).',
   NoRoom: 'No target node has enough free memory below `relieveAbove`.',

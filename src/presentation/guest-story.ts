@@ -4,6 +4,7 @@ import { guestLabel } from '../balancing/model/guest-name.ts';
 import { present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 import { describeProgress } from '../migrations/record/downtime.ts';
+import { BLOCK_REMEDIES } from '../policy/impasse/block-remedies.ts';
 import type { ClusterView, GuestFate, GuestWork, PastMigration } from './cluster-view.ts';
 import { adviseOnBackoff, type BackoffAdvice, describeHarmFor } from './guest-holds.ts';
 import { isInFlight, movesGuest } from './guest-migrations.ts';
@@ -189,12 +190,12 @@ function plannedFacts(vmid: number, { planned = [], unavailableNodes }: GuestWor
   return planned
     .filter((entry) => movesGuest(vmid, entry))
     .map(({ vmid: leader, source, target, reason, isForecast }) => {
-      const subject = isForecast ? 'A later round is forecast to migrate' : 'The plan migrates';
+      const subject = isForecast ? 'A later plan is expected to migrate' : 'The plan migrates';
       const along = leader === vmid ? '' : `, because Proxmox HA moves it along with guest ${leader}`;
       const lostNode = unavailableNodes.find(
         ({ name, offline }) => offline && [source, target].includes(name),
       );
-      const rest = lostNode ? `, but not while ${lostNode.name} is offline.` : `${along}: ${reason}`;
+      const rest = lostNode ? `, but not while ${lostNode.name} is offline.` : `${along}. Reason: ${reason}`;
       return {
         kind: 'Planned',
         message: `${subject} guest ${vmid} from ${source} to ${target}${rest}`,
@@ -213,7 +214,8 @@ function stayingFacts(
   if (!cooldown || report?.reason === 'TiedToNode')
     return explanation ? [{ kind: kindOf(explanation), message: explanation.why }] : [];
   const { until, failures } = cooldown;
-  const cause = failures > 0 ? `its last migrations failed (${failures})` : 'it was migrated lately';
+  const attempts = failures === 1 ? 'migration' : `${failures} migrations`;
+  const cause = failures > 0 ? `its last ${attempts} failed` : 'it was migrated recently';
   return [{ kind: 'Resting', message: `Guest ${vmid} is left alone until ${until}, because ${cause}.` }];
 }
 
@@ -228,8 +230,12 @@ function blockedFacts(vmid: number, { blocked = [] }: GuestSources): readonly Gu
     .filter(({ examples = [] }) => examples.some((guest) => guest.vmid === vmid))
     .map(({ reason }) => ({
       kind: 'Blocked',
-      message: `Guest ${vmid} may not migrate at present (${reason}): ${meaningOf(reason)}`,
+      message: `Guest ${vmid} may not migrate at present (${reason}): ${present([meaningOf(reason), remedyOf(reason)]).join(' ')}`,
     }));
+}
+
+function remedyOf(reason: string): string | undefined {
+  return new Map(Object.entries(BLOCK_REMEDIES)).get(reason);
 }
 
 /** `isOpening` means that no sentence before these names the guest. */
@@ -248,7 +254,10 @@ function pastFacts(
   const ended = relativeTime(endTime, now, 'ends', 'ended');
   const result = `${subject} by ${owner}, from ${source} to ${target}, ${ended} (${outcome})${error}`;
   return [
-    { kind: 'Migrated', message: reason === undefined ? result : `${asSentence(result)} Reason: ${reason}` },
+    {
+      kind: 'Migrated',
+      message: reason === undefined ? result : `${asSentence(result)} Why it was planned: ${reason}`,
+    },
     ...(change ? [{ kind: 'GuestChanged', message: change.warning } as const] : []),
   ];
 }

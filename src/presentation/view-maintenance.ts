@@ -149,9 +149,8 @@ function isQuotedByReady(node: MaintainedNode, maintenance: StoredMaintenance): 
   const { nodes = [], node: active } = maintenance.status ?? {};
   if (reason === 'NodeFailed') return node === nodes.find(({ state }) => state === 'Failed');
   if (node.name !== active) return endsDrain(maintenance.spec.action) || reason === 'Drained';
-  return reason === 'Maintaining'
-    ? node.state === 'Draining' || node.state === 'Settling'
-    : reason === node.reason;
+  const isAtWork = node.state === 'Draining' || node.state === 'Settling';
+  return reason === node.reason || (reason === 'Maintaining' && isAtWork);
 }
 
 function indicatorOf(maintenance: StoredMaintenance): Indicator {

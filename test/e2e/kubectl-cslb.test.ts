@@ -180,7 +180,7 @@ describe('kubectl cslb, with an operator running,', () => {
       );
     await shows('Automatic, stopped');
     await answer('editor', 'resume slow');
-    await shows(`BalancePolicy slow in namespace ${lab.namespace}, Automatic, strategy Cslb\n`);
+    await shows(`BalancePolicy slow in namespace ${lab.namespace}, mode Automatic, strategy Cslb\n`);
     watching.stdin.write('\u0003');
     const [code] = await closed;
     const screen = (await terminal.lines()).join('\n');

@@ -112,7 +112,7 @@ describe('the web UI in a real browser, beside the operator,', function () {
       /^vm-202 \(202\) on pve2\s+Guest 202 is about to leave pve2 for the maintenance soak\.$/,
     );
     const { vmid: moved = 0 } = site.migrations[0] ?? {};
-    expect(await search(moved)).to.match(/by the maintenance soak, from pve2 .* Reason: /);
+    expect(await search(moved)).to.match(/by the maintenance soak, from pve2 .* Why it was planned: /);
     await page.getByRole('button', { name: /^pve2/ }).first().click();
     await button(/planned to move.*VMID 202/).click();
     expect(await page.locator('.node-details .answer').innerText()).to.equal(story);

@@ -49,7 +49,7 @@ describe('the message of a cluster in which nothing moves', () => {
     await evaluated(site, async (world) => {
       expect(readyMessageOf(world)).to.match(expected);
       expect(await outputOf(world, 'plan')).to.match(
-        /Several guests cannot leave.*1 is excluded.*LocalDisk \(101/s,
+        /Several guests cannot leave.*1 is excluded.*Guest 101 \(LocalDisk\)/s,
       );
     });
   });

@@ -68,6 +68,11 @@ export function isAboutPermission(kind: string): boolean {
   return PERMISSION_BLOCKS.has(kind);
 }
 
+/** Whether blocks of this kind last until somebody changes the guest, the cluster or a setting. */
+export function isLasting(kind: string): boolean {
+  return new Map(Object.entries(ALL_REASONS)).get(kind)?.nature === 'Lasting';
+}
+
 /** Whether blocks of this kind always concern a specific target. */
 export function isAboutTarget(kind: string): boolean {
   return kind in TARGET_REASONS && !(kind in GUEST_REASONS);

@@ -66,7 +66,7 @@ export const GUEST_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ user, until }: { user: string; until: string }) =>
-      `${user} keeps moving guests back, so it moves only for a drain until ${until}`,
+      `${user} keeps moving guests back, so balancing leaves this guest alone until ${until}`,
   ),
   Settling: reason(
     'Passing',
@@ -250,7 +250,7 @@ export const TARGET_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ rule }: { rule: string }, target) =>
-      `rule '${rule}' of the policy keeps it together with guests that are not on ${target}`,
+      `rule '${rule}' of the policy ties it to other guests, and those are not on ${target}`,
   ),
   BreaksPreferredRule: reason(
     'Lasting',

@@ -3,7 +3,7 @@ import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-polic
 import { isAboutPermission } from '../../balancing/model/block.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending } from '../../lib/collections.ts';
-import { describeAlike, present } from '../../lib/text/listing.ts';
+import { countOf, describeAlike, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
@@ -184,14 +184,22 @@ function describeStaying(
   ];
 }
 
-function describeBlock(entry: BlockedEntry): string {
-  return `${labelOf(entry)}: ${meaningOf(entry.reason)}`;
+/** The reason speaks of one guest, so the others follow it. */
+function describeBlock({ reason, count, examples: [first, ...rest] = [] }: BlockedEntry): string {
+  const others = count > 1 && first && `The same goes for ${listGuests(rest, count - 1)}.`;
+  const subject = first ? `Guest ${first.vmid}` : countOf(count, 'guest');
+  return present([`${subject} (${reason}): ${meaningOf(reason)}`, others]).join(' ');
 }
 
 function labelOf({ reason, count, examples = [] }: BlockedEntry): string {
-  const named = examples.length > 0 && examples.map(({ vmid }) => vmid).join(', ');
-  const more = count > examples.length && `${count - examples.length} more`;
-  return `${reason} (${present([named, more]).join(' and ')})`;
+  return `${reason} (${listGuests(examples, count)})`;
+}
+
+function listGuests(examples: readonly { readonly vmid: number }[], count: number): string {
+  const named =
+    examples.length > 0 &&
+    `${examples.length === 1 ? 'guest' : 'guests'} ${examples.map(({ vmid }) => vmid).join(', ')}`;
+  return present([named, count > examples.length && `${count - examples.length} more`]).join(' and ');
 }
 
 function stayingLines(entries: readonly string[], { columns, style }: TableView): readonly string[] {

@@ -178,7 +178,7 @@ function onePolicy(
   const { isStale, verdict, movability, activity } = verdictLines(facts, request);
   const outlook = isStale ? undefined : viewPlan(facts)?.outlook;
   const above = [
-    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? `, ${describePause(policy)}` : ''}, strategy ${policy.spec.strategy}`,
+    `${style('bold', titleOf(policy))}, mode ${policy.spec.mode}${isSuspended(policy) ? `, ${describePause(policy)}` : ''}, strategy ${policy.spec.strategy}`,
     ...verdict,
     ...maintenanceLines(facts, request, { columns, rows }),
     ...movability,

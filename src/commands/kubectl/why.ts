@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { isLasting } from '../../balancing/model/block.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
 import { type ClusterFacts, factsOfPolicy, type VisibleObjects } from '../../presentation/cluster-facts.ts';
@@ -128,7 +129,7 @@ function factsAbout(
       ? []
       : [{ kind: 'NotNamed', message: describeUnnamed(vmid, cluster.policy?.status ?? {}, reported) }]),
     ...facts.map((fact) => (fact === facts.at(-1) ? { ...fact, message: fact.message + rules } : fact)),
-    ...(explanation ? [targetFact(explanation)] : []),
+    ...(explanation ? targetFacts(explanation) : []),
     ...(lastSeen === undefined ? [] : [{ kind: 'LastSeen', message: lastSeen }]),
     ...past,
     ...(strategyAdvice ? [strategyFact(strategyAdvice)] : []),
@@ -136,14 +137,17 @@ function factsAbout(
   ];
 }
 
-function targetFact({ possible, possibleLead, uncertainty, obstacles }: GuestExplanation): PrintedFact {
-  const where =
-    possible.length === 0
-      ? 'It could go to no other node.'
-      : `${possibleLead} ${listAlternatives(possible)}, if enough memory is free.`;
+/** Says where a guest could go. That is left out if the guest's own, lasting reason already rules out every node. */
+function targetFacts(explanation: GuestExplanation): readonly PrintedFact[] {
+  const { reason, possible, possibleLead, uncertainty, obstacles } = explanation;
+  const isStuck = possible.length === 0 && uncertainty === undefined;
+  if (isStuck && obstacles.length === 1 && isLasting(reason)) return [];
+  const where = isStuck
+    ? 'No other node can take it.'
+    : `${possibleLead} ${listAlternatives(possible)}, if enough memory is free.`;
   const others =
-    obstacles.length === 0 ? '' : ` Other nodes: ${abbreviateList(obstacles.map((each) => each.why))}.`;
-  return { kind: 'Target', message: `${uncertainty ?? where}${others}` };
+    obstacles.length === 0 ? '' : ` Ruled out: ${abbreviateList(obstacles.map((each) => each.why))}.`;
+  return [{ kind: 'Target', message: `${uncertainty ?? where}${others}` }];
 }
 
 function strategyFact({ message, instruction, change }: StrategyAdviceView): PrintedFact {
@@ -162,13 +166,11 @@ function describeUnnamed(
   if (hasGuestReports(explained)) {
     return `This cluster has no guest ${vmid}, or the operator has not seen it yet.`;
   }
-  const more = (plan?.blocked ?? [])
-    .filter(({ count, examples = [] }) => count > examples.length)
-    .map(({ reason, count }) => `${reason} (${count})`);
+  const isCut = plan?.blocked?.some(({ count, examples = [] }) => count > examples.length);
   return present([
     `The current plan does not migrate guest ${vmid}.`,
     findCondition(conditions, 'Balanced')?.message,
-    more.length > 0 &&
-      `It may be among the guests that are counted but not listed: ${more.join(', ')}. \`cslb plan\` names them all.`,
+    isCut &&
+      `The status names only some of the blocked guests, so run \`cslb why ${vmid}\` to see if it is one.`,
   ]).join(' ');
 }

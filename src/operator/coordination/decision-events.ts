@@ -45,7 +45,7 @@ export function announceDecisions(
   const earlier = before.suspension && decisionOf(before.suspension);
   if (suspension && decisionOf(suspension) !== earlier) announce(decisionOf(suspension), suspension.message);
   if (!suspension && before.suspension)
-    announce('Resumed', `Resumed after a pause since ${before.suspension.since}.`);
+    announce('Resumed', `Resumed. The pause had begun at ${before.suspension.since}.`);
   if (acceptedApproval !== undefined && acceptedApproval !== before.acceptedApproval)
     announce('Approved', `Plan ${acceptedApproval} is approved.`);
 }

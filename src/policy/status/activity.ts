@@ -107,7 +107,7 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
       return bulkShutdownWait(activity.task);
     case 'MigrationsFailing':
       return {
-        cause: `${activity.failures} migrations have failed,`,
+        cause: `${activity.failures} migrations in a row have failed,`,
         until: untilTime(activity.until, (time) => `so the policy pauses until ${time}.`),
       };
     case 'Watching':
@@ -115,7 +115,7 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
         cause: 'A guest may have been harmed,',
         until: untilTime(
           activity.until,
-          (time) => `so balancing pauses until the other migrated guests have been watched, at ${time}.`,
+          (time) => `so balancing pauses until ${time}, while the other migrated guests are checked.`,
         ),
       };
     case 'CooldownsFull':
@@ -166,13 +166,13 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
         cause: `Plan ${planId} waits for approval`,
         until: untilTime(expires, (time) => `until ${time}.`),
         ...(stray !== undefined && {
-          details: `The approval of '${stray}' is for another plan.`,
+          details: `The last approval is ignored, because '${stray}' is not this plan's ID.`,
         }),
       };
     }
     case 'ClusterHeld':
       return {
-        cause: `${activity.by} acts on this cluster. Only one at a time may migrate guests.`,
+        cause: `${activity.by} acts on this cluster, so this policy migrates nothing.`,
         ...(activity.hasPrecedence
           ? { advice: 'If this policy should act instead, suspend the other one.' }
           : { until: untilEvent('The wait ends once its migrations have finished.') }),

@@ -7,7 +7,7 @@ import { container, ordinaryCluster, vm } from '../../support/maintenance/ordina
 
 const RETURN = { action: 'Return' };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always', afterwards: 'Return' };
-const STAYS = /stays|may not migrate|no other node/;
+const STAYS = /stays|may not migrate|[Nn]o other node/;
 
 describe('the views of a maintenance', function () {
   this.timeout(180_000);
@@ -53,7 +53,7 @@ describe('the views of a maintenance', function () {
       await site.untilStarted(2);
       const { vmid, target } = site.migrations[0] ?? expect.fail('Nothing has migrated.');
       expect(await ask(site, 'why', `${vmid}`))
-        .to.match(/by the maintenance soak, from pve2 .* Reason: /)
+        .to.match(/by the maintenance soak, from pve2 .* Why it was planned: /)
         .and.not.match(/leave pve2|stays on pve2/);
       expect(panel(site, 'pve2').join()).to.not.include(vmid);
       expect(panel(site, target).join()).to.include(vmid);

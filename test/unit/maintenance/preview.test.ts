@@ -259,5 +259,9 @@ describe('a new maintenance', () => {
     expect(viewMaintenance(world.maintenance()).message).to.equal(
       'The maintenance is new or has changed, so it pauses in case a policy with exclusions is applied with it. It goes on by itself in a few seconds.',
     );
+    const repeats = viewMaintenance(world.maintenance()).nodes.filter(
+      ({ message, isMessageQuoted }) => message?.includes('is new or has changed') && !isMessageQuoted,
+    );
+    expect(repeats).to.deep.equal([]);
   });
 });

@@ -124,7 +124,7 @@ describe('what can move, according to the operator', () => {
     expect(await outputOf(world, 'plan'))
       .to.include('None of 10 running guests can move.')
       .and.include('To let 10 guests move, set `migration.containers: Restart`')
-      .and.match(/Guests that may not migrate at present\s+ContainerNeedsRestart/)
+      .and.match(/Guests that may not migrate at present\s+Guest \d+ \(ContainerNeedsRestart\)/)
       .and.not.include(RESTART);
   });
 

@@ -95,6 +95,10 @@ describe('an exclusion that matches nothing', () => {
     [{ nodes: ['PVE1', 'pve02'] }, 'nodes has an entry that matches no node: pve02 (did you mean pve2?)'],
     [{ vmids: [101, 900] }, 'vmids has an entry that matches no guest: 900'],
     [{ types: ['lxc'] }, 'types has an entry that matches no guest: lxc'],
+    [
+      { names: ['db-.*'] },
+      'names has an entry that matches no guest: db-.* (patterns use *, and are not regular expressions)',
+    ],
     [{ tags: ['db'] }, 'tags has an entry that matches no guest: db'],
     [{ pools: ['shop'] }, 'pools has an entry that matches no guest: shop (did you mean Shop?)'],
   ];

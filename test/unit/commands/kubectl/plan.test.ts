@@ -59,7 +59,7 @@ describe('kubectl cslb plan', () => {
   it('names a missing setting once, in the list of guests that stay', async () => {
     const { below } = await shownPlan(await evaluated({}));
     expect(below).to.include(
-      'ContainerNeedsRestart (200): 1 container needs `migration.containers: Restart`',
+      'ContainerNeedsRestart (guest 200): 1 container needs `migration.containers: Restart`',
     );
     expect(below.match(/migration\.containers/g)).to.have.lengthOf(1);
   });
@@ -72,7 +72,7 @@ describe('kubectl cslb plan', () => {
 
   it('reports an approval that is for another plan', async () => {
     const { below } = await shownPlan(await evaluated({}, { [APPROVE]: '1-abc' }));
-    expect(below).to.include("The approval of '1-abc' is for another plan.");
+    expect(below).to.include("The last approval is ignored, because '1-abc' is not this plan's ID.");
   });
 
   it("shows an older operator's whole message below the table", async () => {
@@ -81,7 +81,7 @@ describe('kubectl cslb plan', () => {
     const { remarks: _, ...evaluation } = policy.status?.evaluation ?? expect.fail('There is no evaluation.');
     const { above, below } = await shownPlan(world, { ...policy, status: { ...policy.status, evaluation } });
     expect(above).to.have.lengthOf(3);
-    expect(below).to.include('is for another plan.');
+    expect(below).to.include("is not this plan's ID.");
   });
 });
 

@@ -76,7 +76,7 @@ describe('kubectl cslb', () => {
       const { code, stdout } = await run('status');
 
       expect(code).to.equal(0);
-      expect(stdout).to.include('BalancePolicy lab in namespace proxmox, Automatic, strategy Cslb\n');
+      expect(stdout).to.include('BalancePolicy lab in namespace proxmox, mode Automatic, strategy Cslb\n');
       expect(stdout).to.include('\nlab is being balanced. 1 guest is on its way.\n');
       expect(stdout).to.include('A plan waits. The next evaluation is in 4m30s.\n');
       expect(stdout).to.include(
@@ -137,13 +137,16 @@ describe('kubectl cslb', () => {
     beforeEach(() => server.put(inNamespace('proxmox')));
 
     for (const [vmid, sentence] of [
-      ['104', 'The plan migrates guest 104 from pve1 to pve2: pve1 uses the most memory.'],
+      ['104', 'The plan migrates guest 104 from pve1 to pve2. Reason: pve1 uses the most memory.'],
       ['105', 'because Proxmox HA moves it along with guest 104'],
-      ['110', 'Guest 110 may not migrate at present (Locked): It is locked'],
-      ['120', 'is left alone until 01:00 UTC (in 1h), because its last migrations failed (2).'],
+      [
+        '110',
+        'Guest 110 may not migrate at present (Locked): It is locked, for example by a backup or a snapshot. Wait, or remove',
+      ],
+      ['120', 'is left alone until 01:00 UTC (in 1h), because its last 2 migrations failed.'],
       ['121', 'from pve1 to pve2, ended 2h ago (Failed): No bridge vmbr7.'],
       ['130', 'Guest 130 is migrating from pve1 to pve2 (Running, 40%).'],
-      ['999', 'It may be among the guests that are counted but not listed: Locked (3).'],
+      ['999', 'The status names only some of the blocked guests, so run `cslb why 999` to see if it is one.'],
     ] as const) {
       it(`explains guest ${vmid}`, async () => {
         const { stdout } = await run('why', vmid);
@@ -185,7 +188,7 @@ describe('kubectl cslb', () => {
         const history = [endedEntry(121, { outcome: 'Failed', message, reason: 'pve1 is busy.' })];
         server.put({ ...inNamespace('proxmox'), status: { ...STATUS, history } });
         expect((await run('why', '121')).stdout.replaceAll('\n', ' ')).to.include(
-          'on device. Reason: pve1 is busy.',
+          'on device. Why it was planned: pve1 is busy.',
         );
       }
     });
@@ -226,9 +229,33 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. Otherwise, it could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
+          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. Otherwise, it could go to pve3, if enough memory is free. Ruled out: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
+      });
+
+      it("lists the other nodes only if the guest's own reason does not rule them all out", async () => {
+        const detail = 'it uses devices of its node';
+        const guest = { type: 'qemu', node: 'pve1', obstacles: [0] } as const;
+        server.put({
+          ...report('lab-500', 500),
+          nodes: [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3' }, { name: 'pve4' }],
+          obstacles: [{ detail, nodes: ['pve2', 'pve3', 'pve4'] }],
+          guests: [
+            { ...guest, vmid: 500, name: 'gpu', reason: 'Passthrough', detail: `${detail}: hostpci0` },
+            { ...guest, vmid: 501, name: 'twin', reason: 'Excluded', detail: 'excluded by VMID' },
+          ],
+        });
+        server.put({
+          ...report('lab-0', 112),
+          nodes: ['pve1', 'pve2', 'pve3', 'pve4'].map((name) => ({ name })),
+        });
+        expect((await run('why', '500')).stdout)
+          .to.include('hostpci0')
+          .and.not.include('other node');
+        expect((await run('why', '501')).stdout.replaceAll('\n', ' ')).to.include(
+          `No other node can take it. Ruled out: ${detail} (pve2, pve3, pve4).`,
+        );
       });
 
       it('says where an excluded guest could go without the exclusion', async () => {
@@ -288,7 +315,8 @@ describe('kubectl cslb', () => {
       /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. HA\n +moves qemu\/105 db-log along\.\n/,
     );
     expect(stdout).to.include('kubectl cslb approve lab --namespace proxmox').and.to.include('--plan 1-31fe');
-    expect(stdout).to.include('  Locked (110 and 2 more): It is locked');
+    expect(stdout).to.include('  Guest 110 (Locked): It is locked');
+    expect(stdout.replaceAll(/\s+/g, ' ')).to.include('The same goes for 2 more.');
   });
 
   it('lists the migrations of a time, with what Proxmox said of failed ones', async () => {

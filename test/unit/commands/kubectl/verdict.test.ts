@@ -5,7 +5,7 @@ import { startPolicyServer } from '../../../support/kubernetes/policy-server.ts'
 import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
 
 /** Returns the output for three nodes whose containers may not restart. pve1 has the most of them. */
-async function outputOf(spec: object, ...args: readonly string[]): Promise<string> {
+async function linesOf(spec: object, ...args: readonly string[]): Promise<string> {
   const world = createPolicyWorld(3, 0);
   for (const vmid of [...world.proxmox.guests.keys()]) world.proxmox.removeGuest(vmid);
   for (let index = 0; index < 12; index += 1)
@@ -17,7 +17,11 @@ async function outputOf(spec: object, ...args: readonly string[]): Promise<strin
   const { stdout } = await runKubectlCslb(server, [...args, '--namespace', 'lab'], {
     clock: { ...world.clock },
   }).finally(() => server.close());
-  return stdout.replaceAll(/\s+/g, ' ');
+  return stdout;
+}
+
+async function outputOf(spec: object, ...args: readonly string[]): Promise<string> {
+  return (await linesOf(spec, ...args)).replaceAll(/\s+/g, ' ');
 }
 
 describe('the verdict of kubectl cslb plan', () => {
@@ -44,6 +48,10 @@ describe('the verdict of kubectl cslb plan', () => {
       expect(output.match(/The imbalance of/g), output).to.have.lengthOf(1);
       expect(output).to.include(`Balanced ${balanced}`);
     });
+
+  it('has nothing on the line of status after the command that resumes the policy', async () => {
+    expect(await linesOf({ suspend: true }, 'status')).to.match(/"suspend":false}}'\nThe next evaluation/);
+  });
 
   it('names the setting that frees the guests once, as status does', async () => {
     for (const command of ['plan', 'status'])

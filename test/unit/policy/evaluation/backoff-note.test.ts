@@ -12,7 +12,7 @@ import {
 const FAILURE = 'The migration of web (100) to pve2 has failed: No space left on device.';
 const NO_GUESTS = 'pve2 receives no guests until later.';
 const RETRY = 'Once the cause is fixed, run `retry`.';
-const PAUSE = '3 migrations have failed, so the policy pauses until 2026-01-04T00:10:00Z.';
+const PAUSE = '3 migrations in a row have failed, so the policy pauses until 2026-01-04T00:10:00Z.';
 
 const endTime = formatTime(NOW);
 const until = NOW + 600_000;

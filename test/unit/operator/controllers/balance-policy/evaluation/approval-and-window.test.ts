@@ -90,7 +90,9 @@ describe('a plan for approval with migration windows', () => {
     expect(plan()?.id).to.equal(id);
     approve();
     await runUntil(3);
-    expect(messageOf(world, 'Ready')).to.include(`The approval of '${id}' is for another plan.`);
+    expect(messageOf(world, 'Ready')).to.include(
+      `The last approval is ignored, because '${id}' is not this plan's ID.`,
+    );
     await runUntil(9);
 
     expect(moved()).to.deep.equal([]);

@@ -29,13 +29,21 @@ describe('a policy whose approval starts no migration', () => {
       for (const value of ['true', '1-abc']) {
         approve(world, value);
         await world.run(1_000);
-        expect(messageOf(world, 'Ready')).to.include(`The approval of '${value}' is for another plan.`);
+        expect(messageOf(world, 'Ready')).to.include(
+          `The last approval is ignored, because '${value}' is not this plan's ID.`,
+        );
       }
       const { length: calls } = world.proxmox.calls;
       world.enqueue();
       await world.run(MINUTE);
       expect(world.proxmox.calls).to.have.length(calls);
-      expect(world.events.filter(({ reason }) => reason === 'ApprovalDiscarded')).to.have.length(2);
+      expect(
+        world.events.filter(({ reason }) => reason === 'ApprovalDiscarded').map(({ message }) => message),
+      ).to.deep.equal(
+        ['true', '1-abc'].map(
+          (value) => `The approval is discarded, because '${value}' is not the current plan's ID.`,
+        ),
+      );
 
       world.api.put({ ...world.policy(), metadata: { ...world.policy().metadata, annotations: {} } });
       world.enqueue();

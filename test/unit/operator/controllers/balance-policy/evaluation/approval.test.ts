@@ -99,7 +99,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.policy().status?.lastHandledApproval).to.equal(plan);
     expect(planOf(world)).to.not.equal(plan);
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
-    expect(messageOf(world, 'Ready')).to.not.include('is for another plan');
+    expect(messageOf(world, 'Ready')).to.not.include("is not this plan's ID");
     expectConsistentRecord(world);
   });
 
@@ -142,7 +142,7 @@ describe('a policy with the mode Approve', () => {
 
       expect(world.proxmox.requests).to.deep.equal([]);
       expect(planOf(world)).to.equal(plan);
-      expect(messageOf(world, 'Ready')).to.include('is for another plan');
+      expect(messageOf(world, 'Ready')).to.include("is not this plan's ID");
     }
   });
 
@@ -334,7 +334,7 @@ describe('a policy with the mode Approve', () => {
 
     expect(world.proxmox.requests).to.deep.equal([]);
     expect(planOf(world)).to.not.equal(plan);
-    expect(messageOf(world, 'Ready')).to.include('is for another plan');
+    expect(messageOf(world, 'Ready')).to.include("is not this plan's ID");
   });
 
   it('keeps its plan while too little of the cluster is known to evaluate it', async () => {

@@ -218,7 +218,7 @@ describe('a policy with stabilization', () => {
     const requests = world.proxmox.requests.length;
     expect(requests).to.be.at.least(3);
     expect(messageOf(world, 'Ready')).to.match(
-      /^The migration of .* \d+ migrations have failed, so the policy pauses/,
+      /^The migration of .* \d+ migrations in a row have failed, so the policy pauses/,
     );
 
     await world.run(8 * MINUTE);
