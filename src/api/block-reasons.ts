@@ -42,12 +42,12 @@ export const BLOCK_REASONS = {
   LessEven: 'Moving it would break a required Spread rule.',
   InNoDomain: 'A required rule needs a target node in `placement.domains`, and there is none.',
   FurtherApart:
-    'A required Affinity rule lets it move only to its partners, whose nodes are not available as targets.',
+    'A required Affinity rule ties it to other guests, and no target node has them.',
 
   // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses passthrough devices of its node.',
   TiedToNode:
-    'Something ties it to its node, such as a backup job, a snippet or Terraform. `cslb plan` names the tie.',
+    'Something ties it to its node, such as a backup job, a snippet or Terraform. `cslb plan` says which.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
   StorageDisabled: 'One of its disks, perhaps an unused one, is on a disabled or deleted storage.',
   FixedDisk: "It has a local disk that cannot be copied, such as a linked clone or another VMID's volume.",

@@ -63,7 +63,7 @@ export interface BackoffAdvice {
 /** Returns the way out if the guest, a target or the whole policy waits after failed migrations. */
 export function adviseOnBackoff(vmid: number, { backoff }: GuestHolds): BackoffAdvice | undefined {
   if (!backoff || backoff.vmids?.includes(vmid) === false) return undefined;
-  const message = 'Once the cause of the failed migrations is fixed, retry them at once with:';
+  const message = 'Once the cause of the failed migrations is fixed, allow new attempts with:';
   return { message, command: backoff.retryCommand };
 }
 

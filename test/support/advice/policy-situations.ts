@@ -249,7 +249,7 @@ export const overdueMigration = operatorSituation(
     passes: true,
     withinMinutes: 3,
   },
-  { 'once that has ended': (user, world) => user.waitsFor(/until it ends/, () => hasNoTask(world)) },
+  { 'once that has ended': (user, world) => user.waitsFor(/until that task ends/, () => hasNoTask(world)) },
 );
 
 export const foreignMigration = operatorSituation(
@@ -335,7 +335,7 @@ export const staleStatistics = operatorSituation(
   },
   {
     'once the named daemon runs': (user, _, { freezeStatistics }) =>
-      freezeStatistics(user.reads(/node (\w+): .* check pvestatd/), false),
+      freezeStatistics(user.reads(/Node (\w+) is left out .* check pvestatd/), false),
   },
 );
 
