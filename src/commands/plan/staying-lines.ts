@@ -87,7 +87,7 @@ export function adviceLines(preview: PlanPreview): readonly string[] {
   const terms = termsOf(cluster);
   if (terms.overridesContainers) return noteLines(present([cause, remedy]));
   if (!needsNewPolicy(permissions, terms))
-    return [...noteLines(present([cause, remedy])), ...migrationLines(permissions, cluster)];
+    return [...noteLines(present([cause, remedy])), ...specLines(permissions, preview)];
   return [
     ...noteLines(present([cause, `${remedy} This policy is enough:`])),
     '',
@@ -95,24 +95,28 @@ export function adviceLines(preview: PlanPreview): readonly string[] {
   ];
 }
 
-/** Returns the policy's `migration` with the permissions, indented as in its file. A spec in flow style takes no lines. */
-function migrationLines(
+/** Returns the policy's fields that the remedy changes, indented as in its file. A spec in flow style takes no lines. */
+function specLines(
   permissions: readonly MovePermission[],
-  { policySource }: PlanPreview['cluster'],
+  { plan, cluster: { policySource } }: PlanPreview,
 ): readonly string[] {
   const lines = (policySource?.text ?? '').split(/\r?\n/);
   const specAt = lines.findIndex((line) => line.startsWith('spec:'));
   const firstField = lines.find((line, at) => specAt >= 0 && at > specAt && !/^\s*(?:#|$)/.test(line));
   const [, indent] = /^( +)\w/.exec(firstField ?? '') ?? [];
   if (indent === undefined) return [];
-  const { migration } = fieldsOf(policySource?.statedSpec);
-  const text = stringify({ migration: withPermissions(fieldsOf(migration), permissions) });
+  const statedSpec = fieldsOf(policySource?.statedSpec);
+  const fields = {
+    ...(plan.impasse?.needsOptimize && { strategy: 'Optimize' }),
+    migration: withPermissions(fieldsOf(statedSpec.migration), permissions),
+  };
+  const statedNames = Object.keys(fields).flatMap((name) => (name in statedSpec ? `\`${name}\`` : []));
   return [
-    migration === undefined
+    statedNames.length === 0
       ? 'To do that, add these lines to `spec`:'
-      : 'To do that, replace `migration` with these lines:',
+      : `To do that, replace ${statedNames.join(' and ')} with these lines:`,
     '',
-    ...text
+    ...stringify(fields)
       .trimEnd()
       .split('\n')
       .map((line) => indent + line),

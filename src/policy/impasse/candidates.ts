@@ -36,12 +36,15 @@ import {
 import { grantFewerPermissions, grantPermissions } from './permission-candidates.ts';
 import { type FreedGuests, freedWithFirst, tiedGuestSets } from './tied-guests.ts';
 
-/** Returns the candidates that apply, the cheapest for the user first. */
+/**
+ * Returns the candidates that apply, the cheapest for the user first. Those of one group are all tried with the policy's own
+ * strategy before any is tried with Optimize.
+ */
 export function listCandidates(
   stuckPlan: StuckPlan,
   optimize: Plan | undefined,
   now: number,
-): readonly CandidateRemedy[] {
+): readonly (readonly CandidateRemedy[])[] {
   const bound = findBoundGuests(stuckPlan.cluster, stuckPlan.settings);
   const permission = grantPermissions(stuckPlan, bound);
   return [
@@ -50,11 +53,10 @@ export function listCandidates(
     ...assumeZfsCache(stuckPlan),
     useCommittedMemory(stuckPlan),
     ...loosenLimits(stuckPlan, optimize),
-    ...grantFewerPermissions(stuckPlan, bound),
-    permission,
+    [...grantFewerPermissions(stuckPlan, bound), permission],
     lowerMinimumGain(stuckPlan),
     ...guestsToFree(stuckPlan).map((guests) => freeGuests(guests, stuckPlan, permission)),
-  ].flatMap((each) => each ?? []);
+  ].map((group) => [group].flat().flatMap((each) => each ?? []));
 }
 
 const MINUTE_MS = 60_000;

@@ -56,38 +56,43 @@ export async function findImpasse(
   let remedies = withRemedy([], optimize && weighOptimize(optimize));
 
   /** Returns the impasse once a remedy is decisive, or the time is up. */
-  async function tryInTurn(candidates: readonly CandidateRemedy[]): Promise<Impasse | undefined> {
-    for (const { change, explain, ifBalanced } of candidates) {
-      // If the policy's own strategy brings relief, Optimize must not be called necessary.
-      let needsOptimize = false;
-      for (const stuckPlan of stuckPlans) {
-        if (clock.monotonic() > deadline) return bestRemedy(remedies) ?? TIMED_OUT;
-        // A trial always searches, and ignores the daily limit, because a remedy also helps if it waits for another day.
-        const {
-          remainingDailyMigrations: _,
-          acceptedCpuSpread: __,
-          skipsSearch: ___,
-          ...settings
-        } = stuckPlan.settings;
-        const trial = await compute(stuckPlan.cluster, change(settings));
-        if (ifBalanced && stuckPlan === ownPlan && trial.result.kind === 'Balanced') return ifBalanced;
-        lastTrials.set(stuckPlan, trial);
-        const remedy = weighTrial(trial, stuckPlan, { explain, needsOptimize });
-        remedies = withRemedy(remedies, remedy);
-        if (remedies.some(isDecisive) || trial.cutShort) return bestRemedy(remedies) ?? TIMED_OUT;
-        if (remedy?.fallsShort) break;
-        needsOptimize = findReliefs({ ...stuckPlan, plan: trial }).length === 0;
-      }
+  async function tryInTurn(groups: readonly (readonly CandidateRemedy[])[]): Promise<Impasse | undefined> {
+    const attempts = groups.flatMap((group) =>
+      stuckPlans.flatMap((stuckPlan) => group.map((candidate) => ({ stuckPlan, candidate }))),
+    );
+    // If the policy's own strategy brings relief, Optimize must not be called necessary.
+    const withoutRelief = new Set<CandidateRemedy>();
+    const fallenShort = new Set<CandidateRemedy>();
+    for (const { stuckPlan, candidate } of attempts) {
+      if (fallenShort.has(candidate)) continue;
+      if (clock.monotonic() > deadline) return bestRemedy(remedies) ?? TIMED_OUT;
+      const { change, explain, ifBalanced } = candidate;
+      // A trial always searches, and ignores the daily limit, because a remedy also helps if it waits for another day.
+      const {
+        remainingDailyMigrations: _,
+        acceptedCpuSpread: __,
+        skipsSearch: ___,
+        ...settings
+      } = stuckPlan.settings;
+      const trial = await compute(stuckPlan.cluster, change(settings));
+      if (ifBalanced && stuckPlan === ownPlan && trial.result.kind === 'Balanced') return ifBalanced;
+      lastTrials.set(stuckPlan, trial);
+      const remedy = weighTrial(trial, stuckPlan, { explain, needsOptimize: withoutRelief.has(candidate) });
+      remedies = withRemedy(remedies, remedy);
+      if (remedies.some(isDecisive) || trial.cutShort) return bestRemedy(remedies) ?? TIMED_OUT;
+      if (remedy?.fallsShort) fallenShort.add(candidate);
+      if (findReliefs({ ...stuckPlan, plan: trial }).length === 0) withoutRelief.add(candidate);
     }
     return undefined;
   }
 
   const impasse = await tryInTurn(listCandidates(ownPlan, optimize?.plan, clock.now()));
+  if (impasse) return impasse;
   // The last candidate frees every guest that is not excluded, so its trials show what is left without any obstacle.
   const freedPlans = [...lastTrials.values()];
+  const lastResorts = [...assumeZfsCache(ownPlan, freedPlans), ...listReversals(ownPlan, freedPlans)];
   return (
-    impasse ??
-    (await tryInTurn([...assumeZfsCache(ownPlan, freedPlans), ...listReversals(ownPlan, freedPlans)])) ??
+    (await tryInTurn(lastResorts.map((candidate) => [candidate]))) ??
     bestRemedy(remedies) ??
     explainDeadEnd(ownPlan, optimize?.plan, freedPlans)
   );
