@@ -84,8 +84,7 @@ export const history = viewCommand({
   options: HISTORY_OPTIONS,
   examples: ['cslb history --since 7d'],
   async show(filed, view, { since }) {
-    const status = withPresentLoads(filed, await measure(filed), view.io.clock.now());
-    const output = showHistory(groupByCluster(stateObjects(filed, status)), since, view);
+    const output = showHistory(groupByCluster(stateObjects(filed, filed.state?.status ?? {})), since, view);
     return filed.state ? output : { ...output, lines: view.wrap(describeNoRun(filed)) };
   },
 });

@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 import type { ClusterHistoryEntry, PastReboot } from '../api/generated/pve-cluster.ts';
 import { mergeReboots, ownedMigrations } from '../maintenance/status/owner-histories.ts';
-import { mergeMigrations } from '../migrations/record/cluster-history.ts';
+import { type MergedMigration, mergeMigrations } from '../migrations/record/cluster-history.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 
 /** Merges a PveCluster's history with those of its policy and maintenances, which may reach further back. */
@@ -15,7 +15,7 @@ export function mergedMigrations({
   cluster,
   policy,
   maintenances,
-}: HistorySources): readonly ClusterHistoryEntry[] {
+}: HistorySources): readonly MergedMigration[] {
   return mergeMigrations([
     cluster?.status?.history ?? [],
     ownedMigrations(asOwner(policy), policy?.status),

@@ -65,6 +65,16 @@ describe("the web UI's history, in a real browser,", () => {
     expect(migration).to.include('qm migrate 100 pve1');
   });
 
+  it("shows a run's imbalance once, outside the details of its entries", async () => {
+    const imbalance = { before: '59.7%', after: '8.4%' };
+    const history = [102, 101].map((vmid) => endedEntry(vmid, { id: `1-abc-${vmid}-0a1b2c3d`, imbalance }));
+    // Playwright's wait fails if more than one element has the text.
+    const sentence = 'The imbalance was 59.7% before this run, and 8.4% after it.';
+    const details = await entriesOnceItSays(sentence, policyWith({ history }));
+    expect(details).to.have.lengthOf(2);
+    expect(details.join()).to.not.include('imbalance');
+  });
+
   it('counts the migrations of a policy that keeps none', async () => {
     const policy = policyWith({ history: [], totals: { succeeded: 3, failed: 0 } }, { historyLimit: 0 });
     expect(await entriesOnceItSays('no longer has 3 earlier migrations', policy)).to.deep.equal([]);

@@ -31,6 +31,7 @@ export const SCRIPT_FIELDS: readonly string[] = [
   'status.history[].outcome',
   'status.history[].endTime',
   'status.history[].downtime',
+  'status.history[].imbalance',
   'status.history[].owner',
   'status.kubernetes.nodes',
   'status.reboots[].outcome',

@@ -100,7 +100,7 @@ export async function generateTypes(root: URL): Promise<readonly GeneratedFile[]
       const [own, policy] = [schema, readDefinition(root, BALANCE_POLICY).schema].map((each) =>
         entriesOf(each, path),
       );
-      if (!isDeepStrictEqual(own, policy)) {
+      if (!isDeepStrictEqual(own, withoutPolicyFields(policy, path))) {
         throw new Error(
           `The entries of ${path} differ between ${resource.kind} and BalancePolicy; make them equal.`,
         );
@@ -149,6 +149,16 @@ function entriesOf(schema: StructuralSchema, path: string): StructuralSchema | u
     .split('.')
     .reduce<StructuralSchema | undefined>((parent, key) => parent?.properties?.[key], schema);
   return list?.items;
+}
+
+/** Removes the optional field of a shared list that only a policy writes. */
+function withoutPolicyFields(
+  entries: StructuralSchema | undefined,
+  path: string,
+): StructuralSchema | undefined {
+  if (path !== 'status.history') return entries;
+  const { imbalance: _, ...properties } = entries?.properties ?? {};
+  return entries && { ...entries, properties };
 }
 
 /**

@@ -254,6 +254,16 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     sources: ['src/policy/evaluation/findings.ts', 'src/policy/evaluation/verdict.ts'],
     tests: ['test/unit/policy/evaluation/findings.test.ts'],
   },
+  'run-effect': {
+    sources: [
+      'src/policy/evaluation/run-effect.ts',
+      'src/presentation/history-totals.ts#hasUnknownDowntime,describeTotals,describeEffect',
+    ],
+    tests: [
+      'test/unit/policy/evaluation/run-effect.test.ts',
+      'test/unit/presentation/history-totals.test.ts',
+    ],
+  },
   comparison: {
     sources: ['src/commands/plan/compare-outcomes.ts'],
     tests: ['test/unit/commands/{compare-outcomes,plan-forecast}.test.ts'],

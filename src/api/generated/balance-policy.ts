@@ -627,13 +627,34 @@ export interface BalancePolicyStatus {
    */
   readonly inFlight?: number;
   /**
-   * The migrations in flight, with at most 64 `companions` in total.
+   * The migrations in flight.
    */
   readonly migrations?: readonly MigrationEntry[];
   /**
-   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 596 KiB.
+   * Finished migrations, newest first, up to `spec.historyLimit`. A very large status keeps fewer.
    */
   readonly history?: readonly HistoryEntry[];
+  /**
+   * Operator's bookkeeping. The start of the last run, until `history` has the imbalance after it.
+   */
+  readonly unmeasuredRun?: {
+    /**
+     * The ID of the run's plan.
+     */
+    readonly id: string;
+    /**
+     * A digest of the spec.
+     */
+    readonly specDigest: string;
+    /**
+     * The value of `status.imbalance.value`.
+     */
+    readonly imbalance: string;
+    /**
+     * How many nodes that value compares.
+     */
+    readonly nodeCount: number;
+  };
   /**
    * Guests that a maintenance has moved despite a tie, until they are home.
    *
@@ -1006,7 +1027,7 @@ export interface PlanStatus {
    */
   readonly migrationCount: number;
   /**
-   * The first migrations, in order, with at most 40 `companions` in total.
+   * The first migrations, in order.
    */
   readonly migrations: readonly PlanEntry[];
   /**
@@ -1388,6 +1409,19 @@ export interface HistoryEntry {
    * How long the guest was paused or stopped, such as `45ms`, if the task log says. With `companions`, the longest pause. A container has it only if its task ended without problems.
    */
   readonly downtime?: string;
+  /**
+   * The imbalance around a successful migration's run. Absent if it was not measured within an hour, or if the spec or the available nodes had changed.
+   */
+  readonly imbalance?: {
+    /**
+     * The value of `status.imbalance.value` when the run started, such as `59.7%`.
+     */
+    readonly before: string;
+    /**
+     * Its first value with fresh statistics after the run.
+     */
+    readonly after: string;
+  };
 }
 /**
  * A guest in cooldown.

@@ -406,11 +406,11 @@ export interface NodeMaintenanceStatus {
    */
   readonly lastEvaluationTime?: string;
   /**
-   * The migrations in flight, with at most 64 `companions` in total.
+   * The migrations in flight.
    */
   readonly migrations?: readonly MigrationEntry[];
   /**
-   * Finished migrations, newest first, with at most 48 `companions` in total.
+   * Finished migrations, newest first.
    */
   readonly history?: readonly HistoryEntry[];
   /**

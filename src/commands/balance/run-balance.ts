@@ -29,11 +29,13 @@ import { isMigratingAgain } from '../../migrations/watch/watched-migrations.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
+import { recordRunEffect } from '../../policy/evaluation/refresh-loads.ts';
 import { unrecordedPeriodMs } from '../../policy/evaluation/schedule.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { isOwnerHalted, runStopReason } from '../../policy/stop-reason.ts';
+import { ifReadable } from '../../proxmox/responses/reader.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
 import { type OwnGuestFinder, withOwnContainers } from '../maintenance/own-guest.ts';
 import type { RunRecord } from '../state/run-record.ts';
@@ -116,7 +118,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       const isWorking = isRetreating || (record.status.migrations ?? []).length > 0;
       const isIdle = !isWorking && (isHarmed || hasEvaluated(record));
       idleSince = isIdle ? (idleSince ?? clock.monotonic()) : undefined;
-      if (idleSince !== undefined && (await isFinished(context, run, { isHarmed, idleSince }))) return;
+      if (idleSince !== undefined && (await isFinished(context, run, { isHarmed, idleSince }))) break;
       failures = 0;
       delayMs = migrationPollMs(record.status.migrations, clock.now());
     } catch (error) {
@@ -131,6 +133,8 @@ export async function runBalance(run: BalanceRun): Promise<void> {
     }
     await clock.sleep(delayMs, signal);
   }
+  // The run has succeeded even if this read fails. The next run then records the effect.
+  if (run.wait && record.policy.spec.mode !== 'DryRun') await ifReadable(recordRunEffect(context), signal);
 }
 
 /**

@@ -9,7 +9,7 @@ import { countOf, present } from '../../lib/text/listing.ts';
 import { mergeMigrations } from '../../migrations/record/cluster-history.ts';
 import { MAINTENANCE_HISTORY_LIMIT } from '../../migrations/record/migration-record.ts';
 import type { ClusterFacts, StoredClusterFacts } from '../../presentation/cluster-facts.ts';
-import { describeTotals, totalHistory } from '../../presentation/history-totals.ts';
+import { describeEffect, describeTotals, totalHistory } from '../../presentation/history-totals.ts';
 import {
   isOfPolicy,
   mergedMigrations,
@@ -67,13 +67,13 @@ export function showHistory(
   const clusters = [...Map.groupBy(all, ({ clusterKey }) => clusterKey)].map(([key, entries]) => {
     const recorded = mergeMigrations(entries.map(mergedMigrations));
     const history = recorded.filter(isWanted);
-    const totals = totalHistory(recorded, entries, since, io.clock.now());
     const reboots = entries.slice(0, 1).flatMap(mergedReboots).filter(isWanted);
+    const totals = totalHistory(recorded, reboots.length, entries, since, io.clock.now());
     const gaps = [...new Set(entries.flatMap((facts) => describeGaps(facts, since)))];
     // A gap already says that the record is incomplete.
     const notes = describeTotals(
       gaps.length > 0 ? { ...totals, recordedSince: null } : totals,
-      reboots.length > 0,
+      reboots.length,
     );
     const tables = [
       history.length === 0
@@ -180,6 +180,7 @@ function historyLines(
     ],
     remark: ({ owner }) =>
       isOfPolicy(owner, onlyPolicy) ? undefined : `Requested by ${owner.kind} ${owner.name}.`,
+    footnote: (entry) => describeEffect(entry, ended),
   });
 }
 

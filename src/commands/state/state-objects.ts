@@ -9,8 +9,6 @@ import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { withPastWork } from '../../maintenance/status/owner-histories.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
-import { specDuration } from '../../policy/settings.ts';
-import { appendLoadSample } from '../../policy/status/load-series.ts';
 import { balancedStatus, planStatusFields } from '../../policy/status/plan-status.ts';
 import type { VisibleObjects } from '../../presentation/cluster-facts.ts';
 import { reportContents } from '../../resources/report-contents.ts';
@@ -73,28 +71,18 @@ export function stateObjects(
 }
 
 /**
- * Returns the stored status with the present loads, because the last run may be long ago, and ends before its
- * migrations show in the statistics.
+ * Returns the stored status with the present loads, because the last run may be long ago, and has stored those
+ * from before its migrations.
  *
  * @param measured A plan for the cluster as it is now. Only its loads count.
  */
 export function withPresentLoads(filed: FiledCluster, measured: Plan, now: number): BalancePolicyStatus {
-  const { spec } = filed.cluster.policy;
   const { nextEvaluationTime: _, evaluation, plan, conditions = [], ...stored } = filed.state?.status ?? {};
   const { plan: __, ...loads } = planStatusFields(withoutMigrations(measured), '', formatTime(now));
-  const presentSample = appendLoadSample([], {
-    timeMs: now,
-    nodes: measured.nodes,
-    drainNodes: spec.placement.drainNodes,
-    intervalMs: specDuration(spec.interval, 'spec.interval'),
-    migrated: stored.totals?.succeeded ?? 0,
-  });
   const status = {
     ...stored,
     ...loads,
     lastEvaluationTime: formatTime(filed.cluster.inventory.proxmoxTime),
-    // No stored sample expires here, because the interval of a `--policy` is not that of the runs.
-    loadSeries: [...(stored.loadSeries ?? []), ...presentSample],
   };
   if (!holdsStill(filed, measured))
     return {

@@ -30,6 +30,13 @@ interface OwnColumns<T> {
   readonly after: readonly ((ItemColumn<T> & { readonly isOptional?: true }) | false)[];
 }
 
+interface OwnSentences<T> {
+  /** Returns a sentence to add to the reason. */
+  readonly remark: (item: T) => string | undefined;
+  /** Returns a sentence that gets its own line under the row. */
+  readonly footnote?: (item: T) => string | undefined;
+}
+
 export const MEMORY = {
   title: 'MEMORY',
   align: 'right',
@@ -58,14 +65,11 @@ export function plannedLines(migrations: readonly PlannedMigration[], view: Tabl
   return migrations.length === 0 ? [] : planLines(viewPlanned(migrations), view);
 }
 
-/**
- * Formats migrations, each with a short reason. An error, and the details of a verbose view, follow under the row.
- * @param remark Returns a sentence to add to the reason.
- */
+/** Formats migrations, each with a short reason. An error, and the details of a verbose view, follow under the row. */
 export function explainedLines<T extends Listed>(
   items: readonly T[],
   { columns, style, isVerbose }: TableView,
-  { remark, ...own }: OwnColumns<T> & { readonly remark: (item: T) => string | undefined },
+  { remark, footnote, ...own }: OwnColumns<T> & OwnSentences<T>,
 ): readonly string[] {
   const fitted = fittedColumns(items, own, columns);
   const reasonOf = (item: T) =>
@@ -82,7 +86,11 @@ export function explainedLines<T extends Listed>(
       .filter((text) => text !== '')
       .flatMap((text) => wrapText(printable(text), columns - 1, INDENT))
       .map((line) => style('dim', line));
-  const details = ({ purpose, reason, error }: T) => [isVerbose && purpose !== undefined && reason, error];
+  const details = (item: T) => [
+    isVerbose && item.purpose !== undefined && item.reason,
+    item.error,
+    footnote?.(item),
+  ];
   const start = widest(tableOf(items, fitted)) + 2;
   const room = columns - 1 - start;
   if (room < MIN_REASON_WIDTH || items.every((item) => reasonOf(item) === ''))

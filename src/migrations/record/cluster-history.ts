@@ -98,12 +98,18 @@ export function withEnded(record: HistoryRecord, recorder: RunOwner, entry: Hist
   };
 }
 
-/** Returns each migration of the lists once, newest first. The first list that has a migration provides its entry. */
-export function mergeMigrations(
-  lists: readonly (readonly ClusterHistoryEntry[])[],
-): readonly ClusterHistoryEntry[] {
-  const entries: ClusterHistoryEntry[] = [];
+/** A migration with its owner. Only a policy's own copy has `imbalance`. */
+export type MergedMigration = ClusterHistoryEntry & Pick<HistoryEntry, 'imbalance'>;
+
+/** Returns each migration of the lists once, newest first. The first list that has a migration provides its entry, and any list its `imbalance`. */
+export function mergeMigrations(lists: readonly (readonly MergedMigration[])[]): readonly MergedMigration[] {
+  const entries: MergedMigration[] = [];
   for (const list of lists)
     entries.push(...list.filter((entry) => !entries.some((other) => isSameMigration(entry, other))));
-  return entries.sort(descending(({ endTime }) => Date.parse(endTime)));
+  const effects = new Map(
+    lists.flat().flatMap(({ id, imbalance }) => (imbalance ? [[id, { imbalance }]] : [])),
+  );
+  return entries
+    .map((entry) => ({ ...entry, ...effects.get(entry.id) }))
+    .sort(descending(({ endTime }) => Date.parse(endTime)));
 }

@@ -65,6 +65,11 @@ export function entryId(planId: string, vmid: number, suffix: string): string {
   return `${planId}-${vmid}-${suffix}`;
 }
 
+/** Returns the plan's part of an `entryId`. */
+export function planIdOf({ id }: Pick<MigrationEntry, 'id'>): string {
+  return id.split('-').slice(0, -2).join('-');
+}
+
 export function belongsToPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string): boolean {
   return id.startsWith(`${planId}-`);
 }

@@ -56,7 +56,7 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
 }
 
 /** Whether the spec has changed since a stored plan was made. */
-export function predatesSpec(plan: PlanStatus, policy: Policy): boolean {
+export function predatesSpec(plan: Pick<PlanStatus, 'id' | 'specDigest'>, policy: Policy): boolean {
   return planGeneration(plan) !== policy.generation && plan.specDigest !== statedDigest(policy);
 }
 
@@ -90,7 +90,7 @@ export function useUpPlan(startedPlan?: { readonly id: string; readonly approved
 }
 
 /** Returns the generation of the spec for which the plan was made. The ID begins with it. */
-export function planGeneration({ id }: PlanStatus): number {
+export function planGeneration({ id }: Pick<PlanStatus, 'id'>): number {
   return Number.parseInt(id, 10);
 }
 

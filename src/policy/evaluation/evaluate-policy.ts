@@ -18,6 +18,7 @@ import { evaluationOf, publishFindings, reportFindings, startsRun } from './find
 import { followHalfwayGuests, halfwayLimits } from './halfway-guests.ts';
 import { propose, showProposal } from './propose.ts';
 import { recordLoads } from './refresh-loads.ts';
+import { noteRunStart } from './run-effect.ts';
 import { scheduleEvaluation } from './schedule.ts';
 import type { Findings } from './verdict.ts';
 
@@ -62,7 +63,9 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
   const updates = [
     reportFindings(context, findings, now),
     showProposal(proposal),
-    recordLoads(context, livePlan, now),
+    recordLoads(context, findings, now),
+    // This follows `recordLoads`, which completes the record of the previous run.
+    noteRunStart(policy, startedPlan?.id, livePlan.plan),
     markHandled(policy),
     useUpPlan(startedPlan),
     scheduleEvaluation(context, findings, now),

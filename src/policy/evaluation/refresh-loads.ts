@@ -1,16 +1,18 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { readStatisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
 import type { PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { withoutPredictions } from '../status/plan-status.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
+import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { measurePolicy } from './plan-policy.ts';
 import { propose } from './propose.ts';
+import { withRunEffect } from './run-effect.ts';
 
 /**
  * Brings the loads of a policy that a harmed guest has stalled up to date. It leaves the conditions alone, and
@@ -36,7 +38,7 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   const { evaluation: request } = policy.requests;
   await record.store((status) =>
     withoutPlan({
-      ...recordLoads(context, livePlan, now)(status),
+      ...recordLoads(context, { livePlan, inventory }, now)(status),
       ...propose(policy, { livePlan, recentLoads: [], recentMoves: [], cpuShortages: new Map() }, now)
         .statusFields,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
@@ -48,10 +50,26 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
     .map(({ name }) => name);
 }
 
-/** Records when the cluster was read, the loads that the plan started from, and how many guests can move. */
-export function recordLoads(context: EvaluationContext, livePlan: LivePlan, now: number): PolicyUpdate {
+/** Records the effect of a command's run if the statistics are fresh already, because the next run may be days away. */
+export async function recordRunEffect(context: EvaluationContext): Promise<void> {
+  const { policy, store } = context.record;
+  if (policy.status.unmeasuredRun === undefined || (await readStatisticsDelayMs(context)) > 0) return;
+  const inventory = await readQuorateInventory(context);
+  const request = { ...policy, inventory, others: context.others(), isRequested: false };
+  const { plan } = await measurePolicy(context.planning, request, context.scratch);
+  const reading = { plan, inventory, isMaintaining: context.nodeInMaintenance() !== undefined };
+  await store((status) => withRunEffect(status, policy, reading));
+}
+
+/** Records when the cluster was read, the loads that the plan started from, the last run's effect, and how many guests can move. */
+export function recordLoads(
+  context: EvaluationContext,
+  { livePlan, inventory }: Pick<Assessment, 'livePlan' | 'inventory'>,
+  now: number,
+): PolicyUpdate {
   const lastEvaluationTime = formatTime(now);
-  const { spec, status: storedStatus } = context.record.policy;
+  const { policy } = context.record;
+  const { spec, status: storedStatus } = policy;
   const loadSeries = appendLoadSample(storedStatus.loadSeries ?? [], {
     timeMs: now,
     nodes: livePlan.plan.nodes,
@@ -60,9 +78,15 @@ export function recordLoads(context: EvaluationContext, livePlan: LivePlan, now:
     migrated: storedStatus.totals?.succeeded ?? 0,
   });
   // A command has not examined enough guests to say how many can move.
-  if (context.runner.kind === 'Command') return (status) => ({ ...status, lastEvaluationTime, loadSeries });
-  const movability = assessMovability(livePlan.cluster, livePlan.settings);
-  return (status) => ({ ...status, lastEvaluationTime, loadSeries, movability });
+  const movability =
+    context.runner.kind === 'Operator' && assessMovability(livePlan.cluster, livePlan.settings);
+  const fields = { lastEvaluationTime, loadSeries, ...(movability && { movability }) };
+  const reading = {
+    plan: livePlan.plan,
+    inventory,
+    isMaintaining: context.nodeInMaintenance() !== undefined,
+  };
+  return (status) => ({ ...withRunEffect(status, policy, reading), ...fields });
 }
 
 /** Removes the plan, and the loads that it predicts. */

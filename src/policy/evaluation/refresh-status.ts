@@ -16,7 +16,7 @@ import type { Evaluation } from './verdict.ts';
 export async function refreshStatus(context: EvaluationContext, nextEvaluationTime: number): Promise<void> {
   const { record, clock, runner } = context;
   const assessment = await assessPolicy(context, await readQuorateInventory(context));
-  const { livePlan, before } = assessment;
+  const { before } = assessment;
   const now = clock.now();
   const proposal =
     committedProposal(record.policy, assessment, now) ?? propose(record.policy, assessment, now);
@@ -36,7 +36,7 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const updates = [
     reportFindings(context, findings, now),
     showProposal(proposal),
-    recordLoads(context, livePlan, now),
+    recordLoads(context, assessment, now),
   ];
   await record.store(() => updates.reduce((status, update) => update(status), baseStatus));
   publishFindings(context, findings, now);

@@ -2,6 +2,7 @@ import { descending } from '../../lib/collections.ts';
 import { countOf } from '../../lib/text/listing.ts';
 import type { ClusterView, HistoryView, PastMigration } from '../../presentation/cluster-view.ts';
 import { findWayBack, type LastEvaluation } from '../../presentation/guest-since-migration.ts';
+import { describeEffect } from '../../presentation/history-totals.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
 import { FirstItems } from '../components/first-items.tsx';
 import { Message } from '../components/quoted-code.tsx';
@@ -47,7 +48,12 @@ export function History({ entries, reboots, droppedCount, cluster, source }: His
       <FirstItems items={items} most={5}>
         {(item) =>
           'vmid' in item ? (
-            <HistoryItem key={item.id} entry={item} evaluation={evaluation} />
+            <HistoryItem
+              key={item.id}
+              entry={item}
+              effect={describeEffect(item, entries)}
+              evaluation={evaluation}
+            />
           ) : (
             <RebootItem key={`${item.node} ${item.startTime}`} {...item} />
           )
@@ -63,9 +69,11 @@ export function History({ entries, reboots, droppedCount, cluster, source }: His
 
 function HistoryItem({
   entry,
+  effect,
   evaluation,
 }: {
   readonly entry: PastMigration;
+  readonly effect: string | undefined;
   readonly evaluation: LastEvaluation;
 }) {
   const { name, vmid, source, target, outcome, message, reason, endTime, undo } = entry;
@@ -88,6 +96,7 @@ function HistoryItem({
           <span class={hasSucceeded ? 'state' : 'state failed'}>
             {hasSucceeded ? durationOf(entry) || 'done' : `✕ ${outcome}`}
           </span>
+          {effect && <small class="effect">{effect}</small>}
         </summary>
         <div class="more-of-it">
           {reason && <Reason purpose={entry.purpose} reason={reason} />}

@@ -1,5 +1,5 @@
 // @extended: It is slow.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { takeFileLock } from '../../../src/commands/state/file-lock.ts';
@@ -75,12 +75,11 @@ describe('cslb status, history and why', () => {
     expect(await text(site, 'history', '--since', '7d')).to.match(/Total: \d+ migrations, 1 failed/);
   });
 
-  it('show the present loads, the totals and the gain right after a run', async () => {
+  it('show the present loads and the totals right after a run', async () => {
     const site = await openScheduledSite(labs, { guests: UNEVEN });
     await site.run(['balance'], ['y']);
     await expectTrueViews(site);
-    const { imbalance, nodes } = await json(site, 'plan');
-    const shares: number[] = nodes.map(({ memory }: { memory: number }) => memory);
+    const { imbalance } = await json(site, 'plan');
     const [status] = (await json(site, 'status')).policies;
     expect(Number.parseFloat(status.imbalance)).to.be.closeTo(100 * imbalance.value, 0.1);
     expect(await text(site, 'status')).to.include('lab is balanced.');
@@ -90,10 +89,8 @@ describe('cslb status, history and why', () => {
     expect(totals).to.include({ failures: 0, unknownDowntimes: 0 });
     expect(totals.copiedMemoryBytes).to.be.closeTo(count * 4_900 * MIB, count * 100 * MIB);
     expect(totals.downtimeSeconds).to.be.within(0.001, 1);
-    expect(totals.imbalance.before.memory).to.be.above(70);
-    expect(totals.imbalance.after.memory).to.be.closeTo(100 * (Math.max(...shares) - Math.min(...shares)), 1);
     expect(await text(site, 'history', '--since', '7d')).to.match(
-      /The record is shorter than this period.*spread of memory went from \d+% to \d+%.*Total: \d migrations, 0 failed, \d+ms of downtime, \S+Gi of memory copied/,
+      /The record is shorter than this period.*Total: \d migrations, 0 failed, \d+ms of downtime, \S+Gi of memory copied/,
     );
     await site.advance(2 * HOUR_MS);
     expect(await text(site, 'history', '--since', '1h')).to.equal('No migration has ended in this time. ');
@@ -120,6 +117,35 @@ describe('cslb status, history and why', () => {
     await site.advance(60_000);
     expect(await site.run(['why', '100'])).to.include({ code: 1, stdout: '' });
     expect(await text(site, 'status')).to.include('The cluster has no quorum');
+  });
+
+  it('say in status that the cluster is being balanced while one migration is in flight', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [9, 9]) });
+    await site.run(['balance', '--no-wait'], ['y']);
+    expect((await json(site, 'status')).policies[0]).to.include({ activity: 'Migrating' });
+    expect(await text(site, 'status')).to.include('lab is being balanced. 1 guest is on its way.');
+  });
+
+  it('drop the stored result from status if the last run has ended while settling', async () => {
+    const site = await openScheduledSite(labs, { guests: UNEVEN });
+    await site.cron();
+    expect(await text(site, 'status')).to.include('The last run found this');
+    const state = JSON.parse(readFileSync(stateFile(), 'utf8'));
+    writeFileSync(
+      stateFile(),
+      JSON.stringify({ ...state, status: { ...state.status, activity: 'Settling' } }),
+    );
+    expect((await json(site, 'status')).policies[0]).to.include({ activity: 'Idle' });
+    expect(await text(site, 'status'))
+      .to.include('lab is not balanced')
+      .and.not.include('The last run found this');
+  });
+
+  it('show Balanced as Unknown in status without quorum', async () => {
+    const site = await openScheduledSite(labs, { guests: UNEVEN });
+    site.simulator.control.setQuorate(false);
+    await site.advance(60_000);
+    expect(await text(site, 'status')).to.include('Balanced Unknown');
   });
 
   it('change nothing, and work while another run holds the lock', async () => {
@@ -189,7 +215,7 @@ describe('cslb status, history and why', () => {
     const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2], LOCAL_CONTAINER) });
     await site.run(['reboot', 'pve1', '--yes', '--restart-containers', '--copy-local-disks']);
     expect(await text(site, 'history')).to.match(
-      /Total: 2 migrations, 0 failed, \d+s of downtime\. This leaves out copied disks, and guests that went down with their node\. $/,
+      /Total: 2 migrations, 0 failed, at least \d+s of downtime\. The downtime of 1 reboot is unknown\. Copied disks are not counted\. $/,
     );
   });
 

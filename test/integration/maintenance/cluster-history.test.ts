@@ -47,15 +47,17 @@ describe("a PveCluster's history", function () {
     expect(clusters[0].history).to.deep.equal(site.clusterStatus().history);
   });
 
-  it('lets history total a period, with the spread before and after, and say that the record is shorter', async () => {
+  it('lets history total a period, with the imbalance around a run, and say that the record is shorter', async () => {
     const site = await openSite(SKEWED, {});
     await site.pass(60);
-    const { totals } = JSON.parse(await site.command('history --since 7d --output json')).clusters[0];
+    const { history, totals } = JSON.parse(await site.command('history --since 7d --output json'))
+      .clusters[0];
     expect(totals).to.include({ migrations: site.migrations.length, failures: 0 });
-    expect(totals.imbalance.after.memory).to.be.below(totals.imbalance.before.memory);
-    expect(await site.command('history --since 7d')).to.match(
-      /record is shorter.*before and after.*\nTotal: /s,
-    );
+    const { before, after } = history.at(-1).imbalance;
+    expect(Number.parseFloat(after)).to.be.below(Number.parseFloat(before));
+    expect(await site.command('history --since 7d'))
+      .to.include(`The imbalance was ${before} before this run, and ${after} after it.`)
+      .and.match(/record is shorter.*\nTotal: /s);
   });
 
   it("has a policy's migrations even with a historyLimit of 0, and history then warns of no gap", async () => {

@@ -1517,7 +1517,7 @@ spec:
                       minimum: 0
                       maximum: 1000
                     migrations:
-                      description: The first migrations, in order, with at most 40 `companions` in total.
+                      description: The first migrations, in order.
                       type: array
                       maxItems: 100
                       x-kubernetes-list-type: atomic
@@ -1766,7 +1766,7 @@ spec:
                   minimum: 0
                   maximum: 64
                 migrations:
-                  description: The migrations in flight, with at most 64 `companions` in total.
+                  description: The migrations in flight.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1895,9 +1895,7 @@ spec:
                         type: string
                         maxLength: 16
                 history:
-                  description: >-
-                    Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total.
-                    The oldest are dropped if the status exceeds 596 KiB.
+                  description: Finished migrations, newest first, up to `spec.historyLimit`. A very large status keeps fewer.
                   type: array
                   maxItems: 200
                   x-kubernetes-list-type: atomic
@@ -2006,6 +2004,43 @@ spec:
                           `companions`, the longest pause. A container has it only if its task ended without problems.
                         type: string
                         maxLength: 16
+                      imbalance:
+                        description: >-
+                          The imbalance around a successful migration's run. Absent if it was not measured within an hour, or if
+                          the spec or the available nodes had changed.
+                        type: object
+                        required: [before, after]
+                        properties:
+                          before:
+                            description: The value of `status.imbalance.value` when the run started, such as `59.7%`.
+                            type: string
+                            maxLength: 16
+                          after:
+                            description: Its first value with fresh statistics after the run.
+                            type: string
+                            maxLength: 16
+                unmeasuredRun:
+                  description: Operator's bookkeeping. The start of the last run, until `history` has the imbalance after it.
+                  type: object
+                  required: [id, specDigest, imbalance, nodeCount]
+                  properties:
+                    id:
+                      description: The ID of the run's plan.
+                      type: string
+                      maxLength: 64
+                    specDigest:
+                      description: A digest of the spec.
+                      type: string
+                      maxLength: 12
+                    imbalance:
+                      description: The value of `status.imbalance.value`.
+                      type: string
+                      maxLength: 16
+                    nodeCount:
+                      description: How many nodes that value compares.
+                      type: integer
+                      minimum: 0
+                      maximum: 1000
                 displaced:
                   description: Guests that a maintenance has moved despite a tie, until they are home.
                   type: array

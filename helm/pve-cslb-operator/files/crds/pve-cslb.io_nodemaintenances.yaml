@@ -1346,7 +1346,7 @@ spec:
                   format: date-time
                   maxLength: 20
                 migrations:
-                  description: The migrations in flight, with at most 64 `companions` in total.
+                  description: The migrations in flight.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1475,7 +1475,7 @@ spec:
                         type: string
                         maxLength: 16
                 history:
-                  description: Finished migrations, newest first, with at most 48 `companions` in total.
+                  description: Finished migrations, newest first.
                   type: array
                   maxItems: 50
                   x-kubernetes-list-type: atomic

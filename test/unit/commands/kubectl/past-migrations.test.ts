@@ -4,7 +4,13 @@ import type { ReportedGuest } from '../../../../src/api/generated/guest-report.t
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
-import { minutesAgo, NOW, policyWith, reportWith } from '../../../support/policies/cluster-states.ts';
+import {
+  clusterWith,
+  minutesAgo,
+  NOW,
+  policyWith,
+  reportWith,
+} from '../../../support/policies/cluster-states.ts';
 import { demoMaintenance, endedEntry } from '../../../support/policies/demo-policy.ts';
 
 const MIGRATION = endedEntry(104, { endTime: minutesAgo(30) });
@@ -122,6 +128,25 @@ describe('kubectl cslb, asked about past migrations:', () => {
       policyWith({ history: [MIGRATION], totals: { succeeded: 1, failed: 0 } }, { historyLimit: 1 }),
     );
     expect(await output('history')).not.to.match(/historyLimit|keeps only/);
+  });
+
+  it("history shows a run's imbalance although the PveCluster's copy lacks it, also beside another policy", async () => {
+    const imbalance = { before: '59.7%', after: '8.4%' };
+    const policy = policyWith({ history: [{ ...MIGRATION, imbalance }] });
+    const owner = { kind: 'BalancePolicy', name: policy.metadata.name } as const;
+    const otherPolicy = {
+      ...policyWith({}),
+      metadata: { ...policy.metadata, name: 'another', uid: 'another' },
+    };
+    server.put(policy, clusterWith({ history: [{ ...MIGRATION, owner }] }));
+    for (const policies of [[], [otherPolicy]]) {
+      server.put(...policies);
+      expect(await output('history')).to.include(
+        'The imbalance was 59.7% before this run, and 8.4% after it.',
+      );
+      const [{ history }] = JSON.parse(await output('history -o json')).clusters;
+      expect(history).to.deep.equal([{ ...MIGRATION, owner, imbalance }]);
+    }
   });
 
   it('history does not deny the migrations of a policy that keeps none', async () => {

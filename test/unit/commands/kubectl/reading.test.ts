@@ -325,7 +325,7 @@ describe('kubectl cslb', () => {
     const all = await run('history');
 
     expect(recent.stdout).to.match(
-      /2026-01-07 22:00 +qemu\/121 .*Failed\n +No bridge vmbr7\.\n\nTotal: 1 migration, 1 failed, /,
+      /2026-01-07 22:00 +qemu\/121 .*Failed\n +No bridge vmbr7\.\n\nTotal: 1 migration, 1 failed\. /,
     );
     expect(recent.stdout).to.not.include('qemu/120');
     expect(all.stdout).to.match(/qemu\/120 .*\n.*qemu\/121 /);

@@ -1,0 +1,101 @@
+// @extended: It is slow.
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { HistoryEntry } from '../../../src/api/generated/balance-policy.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import {
+  guestsOn,
+  MIB,
+  openScheduledSite,
+  type ScheduledSite,
+} from '../../support/commands/scheduled-site.ts';
+
+const UNEVEN = [...guestsOn('pve1', 100, [5, 5, 5, 5, 5]), ...guestsOn('pve2', 200, [2])];
+
+async function json(site: ScheduledSite, command: string) {
+  return JSON.parse((await site.run([command, '--output', 'json'])).stdout);
+}
+
+async function pairsOf(site: ScheduledSite) {
+  const [{ history }] = (await json(site, 'history')).clusters;
+  return history.map(({ imbalance }: HistoryEntry) => imbalance);
+}
+
+async function presentImbalance(site: ScheduledSite): Promise<string> {
+  return (await json(site, 'status')).policies[0].imbalance;
+}
+
+describe('cslb history', () => {
+  const labs = liveLabs();
+
+  it("shows a run's imbalance at once, and the same figures after the load has changed", async () => {
+    const site = await openScheduledSite(labs, { guests: UNEVEN });
+    const before = await presentImbalance(site);
+    await site.run(['balance'], ['y']);
+    const after = await presentImbalance(site);
+    const pairs = site.migrationTasks().map(() => ({ before, after }));
+    expect(await pairsOf(site))
+      .to.deep.equal(pairs)
+      .and.have.length.above(1);
+
+    site.simulator.control.setDemand(200, { memory: 100 * MIB });
+    await site.mailsDuring(72, 24);
+    expect(await presentImbalance(site)).to.not.equal(after);
+    expect(await pairsOf(site)).to.deep.equal(pairs);
+    const { stdout } = await site.run(['history']);
+    expect(stdout.match(/imbalance.*/gi)).to.deep.equal([
+      `imbalance was ${before} before this run, and ${after} after it.`,
+    ]);
+  });
+
+  for (const [minutes, hasPair] of [
+    [15, true],
+    [120, false],
+  ] as const)
+    it(`shows ${hasPair ? 'the' : 'no'} imbalance if a run sees the end of a migration ${minutes} minutes after --no-wait`, async () => {
+      const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [9, 9]) });
+      site.setMode('Automatic');
+      await site.run(['balance', '--no-wait'], ['y']);
+      expect(site.migrationTasks()).to.have.lengthOf(1);
+      await site.advance(minutes * 60_000);
+      await site.cron();
+      expect((await pairsOf(site)).map(Boolean)).to.deep.equal([hasPair]);
+    });
+
+  it('shows the imbalance after the next run, if a run succeeds but then cannot read the loads', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [9, 9]) });
+    const { control } = site.simulator;
+    site.setMode('Automatic');
+    const args = ['balance', '--config-file', join(labs.folder, '.config/cslb/config.yaml')];
+    const { code, stderr } = await site.runUntil(args, () => {
+      control.addFault({ matches: { path: /cluster\/status/ }, effect: { kind: 'nullData' } });
+      return false;
+    });
+    expect(code, stderr).to.equal(0);
+    control.clearFaults();
+    expect(await pairsOf(site)).to.deep.equal([undefined]);
+    await site.cron();
+    expect((await pairsOf(site)).map(Boolean)).to.deep.equal([true]);
+  });
+
+  it('shows no imbalance for a reboot', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2]) });
+    await site.cron();
+    await site.run(['reboot', 'pve1', '--yes']);
+    await site.mailsDuring(0.25, 0.25);
+    expect(await pairsOf(site)).to.deep.equal([undefined, undefined]);
+    expect((await site.run(['history'])).stdout).to.not.match(/imbalance/i);
+  });
+
+  it('claims no downtime for a container that a failed migration has left down', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [7, 7, 7], { type: 'lxc' }) });
+    site.setMode('Automatic');
+    site.addToSpec('migration: {containers: Restart}');
+    for (const node of ['pve2', 'pve3']) site.simulator.control.failStarts(node);
+    await site.cron();
+    expect((await site.run(['history'])).stdout.replaceAll(/\s+/g, ' '))
+      .to.include('1 failed. The downtime of 1 migration is unknown.')
+      .and.not.include('0ms');
+    expect((await json(site, 'history')).clusters[0].totals.unknownDowntimes).to.equal(1);
+  });
+});
