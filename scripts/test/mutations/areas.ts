@@ -288,7 +288,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     tests: ['test/unit/proxmox/failed-start.test.ts'],
   },
   'tried-kernels': {
-    sources: ['src/maintenance/select/tried-kernels.ts'],
+    sources: ['src/maintenance/state/tried-kernels.ts'],
     tests: ['test/unit/maintenance/tried-kernels.test.ts'],
   },
   'daily-limit': {

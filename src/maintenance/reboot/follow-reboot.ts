@@ -9,7 +9,6 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { holdLock, recoverFromLock } from '../hold/reboot-lock.ts';
 import { guestsDueToReturn } from '../homes/guest-homes.ts';
 import { bootedOldKernel } from '../select/candidates.ts';
-import { adviseOnOldKernel } from '../select/tried-kernels.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/after-reboot.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
@@ -19,6 +18,7 @@ import {
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
 import { isAllowedOffline } from '../state/offline-nodes.ts';
+import { adviseOnOldKernel } from '../state/tried-kernels.ts';
 import { advance, failNode, report, reportWork, storeRefusal } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { reportUnstarted } from './drain-boot.ts';

@@ -24,7 +24,7 @@ import { adviseOnNodes, type NodesSource, nodesSourceOf } from '../state/advice.
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { entryOf, inState, MAX_NODES } from '../state/node-entries.ts';
 import { isAllowedOffline } from '../state/offline-nodes.ts';
-import { describeTriedKernel, hasTriedKernel } from './tried-kernels.ts';
+import { describeTriedKernel, hasTriedKernel } from '../state/tried-kernels.ts';
 
 /** The result of checking which nodes still need maintenance. */
 export interface Candidates {

@@ -13,7 +13,7 @@ import {
   runOf,
   withEnded,
 } from '../../migrations/record/cluster-history.ts';
-import { keptReboots } from '../select/tried-kernels.ts';
+import { keptReboots } from '../state/tried-kernels.ts';
 
 /** Reads what policies and maintenances have done, in the form of a PveCluster's history. */
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { PastReboot } from '../../../src/api/generated/pve-cluster.ts';
-import { hasTriedKernel, keptReboots } from '../../../src/maintenance/select/tried-kernels.ts';
+import { hasTriedKernel, keptReboots } from '../../../src/maintenance/state/tried-kernels.ts';
 
 function reboot(node: string, kernel: string, kernelInstalled?: string): PastReboot {
   const times = { startTime: '2027-01-01T00:00:00Z', endTime: '2027-01-01T00:10:00Z' };
