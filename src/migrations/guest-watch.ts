@@ -1,5 +1,5 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
-import type { WatchedGuest } from '../api/generated/pve-cluster.ts';
+import type { HarmedGuest, WatchedGuest } from '../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import type { Wait } from '../api/wait.ts';
 import type { GuestMove } from './record/companions.ts';
@@ -13,8 +13,8 @@ export interface GuestWatch {
   store(change: StatusUpdate<WatchRecord>): Promise<void>;
   /** Returns what the last look at a watched guest has shown. Undefined if this process has not looked yet. */
   sightingOf(guest: WatchedGuest): Sighting | undefined;
-  /** Returns the wait for the harmed guests that stop all work, or undefined if there are none. */
-  harmWait(): Wait | undefined;
+  /** Returns the wait for the selected guests, or undefined if there are none. By default, they are those that stop all work. */
+  harmWait(select?: (lists: WatchRecord) => readonly HarmedGuest[]): Wait | undefined;
   /** The history that a PveCluster keeps beside its lists. A command's state file has none. */
   readonly history?: HistoryWriter;
 }

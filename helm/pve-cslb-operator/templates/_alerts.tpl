@@ -75,6 +75,14 @@ last value holds until the next pod reports one. With `status=""`, they give the
   annotations:
     summary: A guest stopped or froze soon after its migration, and is still down.
     description: The PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} lists {{ "{{ $value }}" }} guests that may have been harmed, or may have stopped themselves. Balancing goes on. The command kubectl cslb status names them, and says what to do.
+- alert: PveCslbNodeFailsStarts
+  expr: max by (namespace, cluster, node) (pve_cslb_cluster_node_failed_start) > 0
+  for: 5m
+  labels:
+    severity: warning
+  annotations:
+    summary: A node has failed to start a guest.
+    description: The node {{ "{{ $labels.node }}" }} of the PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} has failed to start a guest, so it receives none for up to a day. The command kubectl cslb status names the guest, and says what to do.
 - alert: PveCslbPolicyStalled
   expr: max by (namespace, policy) (pve_cslb_policy_condition{status="",condition="Stalled"}) == 1
   for: 10m

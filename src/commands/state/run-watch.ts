@@ -35,8 +35,8 @@ export function createRunWatch({ lists, store }: WatchStore, args: readonly stri
     describeNewPossibleHarm: () => describePossiblyHarmed(found),
     sightings,
     sightingOf: (guest) => sightingIn(sightings, guest),
-    harmWait() {
-      const guests = openHarm(lists());
+    harmWait(select = openHarm) {
+      const guests = select(lists());
       return guests.length === 0 ? undefined : harmWait(guests, acceptCommand(args, guests));
     },
   };

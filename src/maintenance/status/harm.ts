@@ -1,8 +1,14 @@
-import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Wait } from '../../api/wait.ts';
 import { present } from '../../lib/text/listing.ts';
 import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
-import { openHarm, unprovenGuests } from '../../migrations/watch/watch-record.ts';
+import {
+  openHarm,
+  unacceptedHarm,
+  unprovenGuests,
+  type WatchRecord,
+} from '../../migrations/watch/watch-record.ts';
 import { causeOf, harmStateOf, suspectedNode } from '../../migrations/watch/watch-state.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { homesOf } from '../homes/guest-homes.ts';
@@ -10,16 +16,34 @@ import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
 import { retryPhrase } from '../state/maintenance.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { describeKernels } from '../state/node-defects.ts';
+import { nodeIn } from '../state/node-entries.ts';
 
 /** Decides what watched and harmed guests mean for a maintenance. */
 
 type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record' | 'host'>;
 
+/** Whether the guest is listed for one of the maintenance's migrations, or for the reboot of one of its nodes. */
+function isOwn({ history = [], nodes = [] }: NodeMaintenanceStatus, guest: WatchedGuest): boolean {
+  return causeOf(guest) === 'Reboot'
+    ? nodes.some(({ name }) => name === guest.target)
+    : history.some(({ id }) => id === guest.migration);
+}
+
+/**
+ * Returns the guests that stall the maintenance. Those include its own guests that run elsewhere, or it would try them
+ * on the next node. A return goes on despite them, because it would otherwise keep the policies waiting.
+ */
+function stallingGuests(status: NodeMaintenanceStatus, lists: WatchRecord): readonly HarmedGuest[] {
+  const openGuests = openHarm(lists);
+  if (nodeIn(status, 'Returning')) return openGuests;
+  return unacceptedHarm(lists).filter((guest) => openGuests.includes(guest) || isOwn(status, guest));
+}
+
 /** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */
 export function whyHarmed({ migrations: { guestWatch }, record, host }: HarmContext): Wait | undefined {
-  const harm = guestWatch.harmWait();
+  const harm = guestWatch.harmWait((lists) => stallingGuests(record.status, lists));
   if (harm === undefined) return undefined;
-  const guests = openHarm(guestWatch.lists());
+  const guests = stallingGuests(record.status, guestWatch.lists());
   const suspects = guests.map(suspectedNode);
   const rebootedNode = record.status.nodes?.find(
     ({ name, kernelAfter }) => kernelAfter && suspects.includes(name),
@@ -43,12 +67,11 @@ export async function whyNotProven(
 /** Returns why a maintenance whose nodes are all done is not complete yet. */
 export async function whyNotFinished(context: HarmContext): Promise<Wait | undefined> {
   const { migrations, record } = context;
-  const { history = [], nodes = [] } = record.status;
-  const isOwn = (guest: WatchedGuest) =>
-    causeOf(guest) === 'Reboot'
-      ? nodes.some(({ name }) => name === guest.target)
-      : history.some(({ id }) => id === guest.migration);
-  const wait = await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));
+  const { history = [] } = record.status;
+  const ownGuests = unprovenGuests(migrations.guestWatch.lists()).filter((each) =>
+    isOwn(record.status, each),
+  );
+  const wait = await awaiting(context, ownGuests);
   // A return forgets the homes of the guests that are back.
   const areAllHome =
     history.length > 0 && homesOf(record.status).size === 0 && !hasForgottenAbsentGuest(record.status);

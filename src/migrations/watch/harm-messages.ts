@@ -144,14 +144,15 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
   if (guest.lostTarget) return describeLostTarget(guest);
   const { target, state, locked, detail, nodeWentDown, follows } = guest;
   if (harmStateOf(guest) === 'RunsElsewhere')
-    return `${describeFate(guest)} Look for the cause on ${target}.`;
+    return `${describeFate(guest)} Look for the cause on ${target}, which receives no guests for up to a day.`;
   const command = repairCommand(guest);
   const doubt = nodeWentDown
     ? `${target} went down with it: \`journalctl -b -1 -e\` there may show why.`
     : doubtOf(state, locked);
   return present([
     describeFate(guest),
-    detail === undefined ? doubt : `It did not start (${detail}).`,
+    detail !== undefined && `It did not start (${detail}).`,
+    (detail === undefined || nodeWentDown) && doubt,
     follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
     describeRetreat(guest) ?? (command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`),
   ]).join(' ');
@@ -246,7 +247,9 @@ export function harmWait(guests: readonly HarmedGuest[], acceptCommand: string):
   const cause = present([
     ...fittingTexts,
     otherVmids.length > 0 && `Also harmed: ${abbreviateList(otherVmids)}.`,
-    'No migration or reboot starts meanwhile.',
+    guests.every((guest) => harmStateOf(guest) === 'RunsElsewhere')
+      ? 'This maintenance waits meanwhile.'
+      : 'No migration or reboot starts meanwhile.',
   ]).join(' ');
   const advice = `To accept this and go on: \`${acceptCommand}\`.`;
   return { reason: 'GuestHarmed', cause, advice, stalled: true };

@@ -80,6 +80,15 @@ export function liveIncidents({ incidents = [] }: WatchRecord, now: number): rea
   return incidents.filter(({ time }) => isTimeWithinSpan(time, FAILURE_RETENTION_MS, now));
 }
 
+/** Returns the starts that nodes have failed within a day, unless the guest has run there since or a user has retried the node. */
+export function unrepairedStarts(record: WatchRecord, now: number): readonly Incident[] {
+  // A start after a reboot leaves no incident, so only the guest's entry shows it.
+  const listedStarts = (record.harmedGuests ?? [])
+    .filter((guest) => harmStateOf(guest) === 'RunsElsewhere')
+    .map(({ target, vmid, type, harmTime }) => ({ node: target, vmid, type, time: harmTime }));
+  return [...liveIncidents(record, now).filter(({ failedStart }) => failedStart), ...listedStarts];
+}
+
 /** Adds an incident. A guest counts once for each node, because one that keeps failing says nothing about the node. */
 export function withIncident(record: WatchRecord, incident: Incident): WatchRecord {
   const otherIncidents = liveIncidents(record, Date.parse(incident.time)).filter(
@@ -109,8 +118,7 @@ export function withRetriedNodes(record: WatchRecord): WatchRecord {
   const byNode = new Map(
     (record.incidents ?? []).map(({ nodeWentDown: _, failedStart: __, ...rest }) => [rest.node, rest]),
   );
-  const harmedGuests = openHarm(record).filter((guest) => harmStateOf(guest) !== 'RunsElsewhere');
-  return { ...record, harmedGuests, incidents: [...byNode.values()] };
+  return { ...record, harmedGuests: openHarm(record), incidents: [...byNode.values()] };
 }
 
 /**
@@ -152,8 +160,13 @@ function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): N
   const series = incidents.filter((incident) => lastIncident && countsAgainst(incident, lastIncident.type));
   if (isFailingRepeatedly({ failures: series.length }))
     return { cause: `guests were harmed there in a row (${vmidsOf(series)})`, remedy };
-  const failedStart = incidents.findLast((incident) => incident.failedStart);
-  if (failedStart) return { cause: `container ${failedStart.vmid} did not start there`, remedy };
+  const failedStart = unrepairedStarts(record, now).findLast(
+    (each) => each.node === node.name && !hasBootedSince(node, Date.parse(each.time), now),
+  );
+  if (failedStart) {
+    const noun = failedStart.type === 'lxc' ? 'container' : 'VM';
+    return { cause: `${noun} ${failedStart.vmid} did not start there`, remedy };
+  }
   const guest = record.harmedGuests?.find(
     (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
   );

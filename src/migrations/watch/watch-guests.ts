@@ -24,6 +24,7 @@ import {
   listedGuests,
   openHarm,
   unacceptedGuests,
+  unacceptedHarm,
   type WatchRecord,
   withWatched,
 } from './watch-record.ts';
@@ -157,7 +158,11 @@ function announceChanges(announce: WatchAnnouncer, oldLists: WatchRecord, newLis
     (list: readonly HarmedGuest[] = []) =>
     (guest: HarmedGuest) =>
       !list.some(({ vmid }) => vmid === guest.vmid);
-  for (const guest of openHarm(newLists).filter(missingFrom(openHarm(oldLists)))) announce.harmed(guest);
+  for (const guest of unacceptedHarm(newLists)) {
+    // A guest that was down is announced again once it runs elsewhere, because the advice has changed.
+    const isNews = harmStateOf(guest) === 'RunsElsewhere' && !missingFrom(openHarm(oldLists))(guest);
+    if (isNews || missingFrom(unacceptedHarm(oldLists))(guest)) announce.harmed(guest);
+  }
   for (const guest of (newLists.possiblyHarmedGuests ?? []).filter(
     missingFrom(oldLists.possiblyHarmedGuests),
   ))

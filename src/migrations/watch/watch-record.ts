@@ -5,7 +5,7 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { GuestHarm } from './harm-messages.ts';
-import { harmStateOf, suspectedNode } from './watch-state.ts';
+import { type HarmState, harmStateOf, suspectedNode } from './watch-state.ts';
 
 const LISTS = ['harmedGuests', 'possiblyHarmedGuests', 'watchedGuests', 'provenNodes', 'incidents'] as const;
 
@@ -47,8 +47,21 @@ export function isHarmed(guest: ListedGuest): guest is HarmedGuest {
   return 'state' in guest;
 }
 
+const STOPS_ALL_WORK: Readonly<Record<HarmState, boolean>> = {
+  Harmed: true,
+  Retreating: true,
+  LostTarget: true,
+  RunsElsewhere: false,
+  Accepted: false,
+};
+
 /** Returns the harmed guests that stop all work, oldest first. */
 export function openHarm({ harmedGuests = [] }: WatchRecord): readonly HarmedGuest[] {
+  return harmedGuests.filter((guest) => STOPS_ALL_WORK[harmStateOf(guest)]);
+}
+
+/** Returns the harmed guests that no user has accepted, oldest first. Some of them may run elsewhere. */
+export function unacceptedHarm({ harmedGuests = [] }: WatchRecord): readonly HarmedGuest[] {
   return harmedGuests.filter((guest) => harmStateOf(guest) !== 'Accepted');
 }
 
@@ -59,7 +72,7 @@ export function guestsStillDown({ possiblyHarmedGuests = [] }: WatchRecord): rea
 
 /** Returns the harmed and possibly harmed guests that no user has accepted. */
 export function unacceptedGuests(record: WatchRecord): readonly HarmedGuest[] {
-  return [...openHarm(record), ...(record.possiblyHarmedGuests ?? [])];
+  return [...unacceptedHarm(record), ...(record.possiblyHarmedGuests ?? [])];
 }
 
 /** Returns the watched guests that have not run for `PROOF_MS` yet. */
@@ -146,7 +159,9 @@ export function isAcceptedBy({ harmTime }: HarmedGuest, cutoffTime: number): boo
   return Date.parse(harmTime) <= cutoffTime;
 }
 
-/** Whether the harm was accepted over a day ago. Until then, the entry keeps guests off its node. */
-export function hasAcceptanceExpired({ acceptedTime }: HarmedGuest, now: number): boolean {
-  return acceptedTime !== undefined && Math.abs(now - Date.parse(acceptedTime)) > DAY_MS;
+/** Whether an entry that no longer stops work has kept guests off its node for a day. */
+export function hasExpired(guest: HarmedGuest, now: number): boolean {
+  if (STOPS_ALL_WORK[harmStateOf(guest)]) return false;
+  const since = guest.acceptedTime ?? (guest.startTime > guest.harmTime ? guest.startTime : guest.harmTime);
+  return Math.abs(now - Date.parse(since)) > DAY_MS;
 }

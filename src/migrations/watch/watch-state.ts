@@ -35,10 +35,11 @@ export function harmStateOf(guest: HarmedGuest): HarmState {
   const { acceptedTime, lostTarget, retreat } = guest;
   if (acceptedTime !== undefined) return 'Accepted';
   if (lostTarget) return 'LostTarget';
-  if (hasStartedElsewhere(guest)) return 'RunsElsewhere';
+  if (hasStartedElsewhere(guest) && !guest.nodeWentDown && !guest.locked) return 'RunsElsewhere';
   return retreat === 'Due' || retreat === 'Blocked' || retreat === 'Forbidden' ? 'Retreating' : 'Harmed';
 }
 
+/** Whether the guest has failed to start on its target, and runs on another node. */
 function hasStartedElsewhere({ state, detail, node, target }: HarmedGuest): boolean {
   return state === 'Restarted' && detail !== undefined && node !== target;
 }

@@ -63,6 +63,7 @@ function isBlamedOnTarget(
 function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefined {
   const { target: node, vmid, type } = guest;
   if (causeOf(guest) === 'Reboot' || !isBlamedOnTarget(guest, finding)) return undefined;
+  const hasFailedToStart = type === 'lxc' && guest.node === node && finding.harm.detail !== undefined;
   return {
     node,
     vmid,
@@ -70,7 +71,7 @@ function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefin
     time: formatTime(finding.time),
     ...(finding.nodeWentDown && { nodeWentDown: true }),
     ...(finding.lostTarget && { lostTarget: true }),
-    ...(finding.retreat && { failedStart: true }),
+    ...(hasFailedToStart && { failedStart: true }),
   };
 }
 

@@ -209,9 +209,9 @@ export function createGuestWatches(options: GuestWatchOptions) {
         history: historyWriter(key, identity, owner),
         sightingOf: (guest) =>
           keys.flatMap((each) => sightingIn(scratches.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
-        harmWait() {
+        harmWait(select = openHarm) {
           for (const each of keys) {
-            const guests = openHarm(recordOf(each, identity).lists);
+            const guests = select(recordOf(each, identity).lists);
             if (guests.length > 0) return harmWait(guests, acceptHarmCommand(parseKey(each), guests));
           }
           return undefined;

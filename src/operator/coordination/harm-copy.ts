@@ -4,8 +4,8 @@ import { readStatus } from '../../api/validation/validate-manifest.ts';
 import { parseFields } from '../../lib/fields.ts';
 import {
   isAcceptedBy,
-  openHarm,
   unacceptedGuests,
+  unacceptedHarm,
   type WatchRecord,
   watchRecordOf,
 } from '../../migrations/watch/watch-record.ts';
@@ -33,7 +33,7 @@ export function selectHarm(
   const isSelected = ({ vmid }: { readonly vmid: number }) => vmids.has(vmid);
   const { possiblyHarmedGuests = [], incidents = [] } = record;
   return watchRecordOf({
-    harmedGuests: openHarm(record).filter(isSelected),
+    harmedGuests: unacceptedHarm(record).filter(isSelected),
     possiblyHarmedGuests: possiblyHarmedGuests.filter(isSelected),
     incidents: incidents.filter(isSelected),
   });

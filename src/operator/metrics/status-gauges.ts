@@ -11,7 +11,9 @@ import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
 import type { BlockKind } from '../../balancing/model/block.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { unique } from '../../lib/collections.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
+import { unrepairedStarts } from '../../migrations/watch/node-trust.ts';
 import { guestsStillDown, openHarm } from '../../migrations/watch/watch-record.ts';
 import type { Sample, StatusGauges } from './read-gauge.ts';
 
@@ -171,12 +173,21 @@ export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatu
     read: ({ conditions }) => conditionSamples(CLUSTER_CONDITIONS, conditions, detail),
   },
   pve_cslb_cluster_harmed_guests: {
-    help: 'How many guests were harmed by a migration or a reboot, and are not accepted. Absent for none.',
+    help: 'How many guests were harmed by a migration or a reboot, and stop all work. Absent for none.',
     read: (status) => openHarm(status).length || undefined,
   },
   pve_cslb_cluster_possibly_harmed_guests: {
     help: 'How many guests stopped or froze after a policy had migrated them, perhaps by themselves, and are still down. Absent for none.',
     read: (status) => guestsStillDown(status).length || undefined,
+  },
+  pve_cslb_cluster_node_failed_start: {
+    help: '1 for a node that has failed to start a guest within a day, and has not run that guest or been retried since.',
+    labels: ['node'],
+    read: (status, clock) =>
+      unique(unrepairedStarts(status, clock.now()).map(({ node }) => node)).map((node) => ({
+        labels: { node },
+        value: 1,
+      })),
   },
   pve_cslb_cluster_token_remaining_seconds: {
     help: 'The seconds until the token expires; negative afterwards. Absent if it never does, or if that is unknown.',
