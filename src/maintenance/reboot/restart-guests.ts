@@ -73,9 +73,10 @@ export async function readStopped(
   const isLeftToUser = (vmid: number) =>
     isOwnerHalted(record.object) || harmedGuests.some((guest) => guest.vmid === vmid && guest.acceptedTime);
   const { unfinished, toStart } = evaluateRestarts(restarts, request, isLeftToUser);
-  const isFinal = request !== undefined && !request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early;
+  const hasLateRequest = request !== undefined && !request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early;
+  const isFinal = (vmid: number) => hasLateRequest || (isLeftToUser(vmid) && !hasJustBooted(node, cluster));
   const started = [...restarts].flatMap(([vmid, { kind }]) =>
-    kind === 'LeftAlone' || (kind === 'Failed' && isFinal) ? [vmid] : [],
+    kind === 'LeftAlone' || (kind === 'Failed' && isFinal(vmid)) ? [vmid] : [],
   );
   return { unfinished: [...unfinished, ...haGuests], toStart, started: [...started, ...inError] };
 }
@@ -94,38 +95,39 @@ function awaitedFromHa(stopped: readonly Guest[]): readonly string[] {
  * Decides which guests to start. A failed start is repeated, because a storage or a device may be late.
  *
  * @param request Undefined if the maintenance has sent none.
- * @param isLeftToUser Whether a guest's start is no longer repeated after the node's first five minutes.
+ * @param isLeftToUser Whether a guest's start is no longer repeated once it has failed.
  */
 export function evaluateRestarts(
   restarts: ReadonlyMap<number, Restart>,
   request: StartRequest | undefined,
   isLeftToUser: (vmid: number) => boolean,
 ): Restarts {
-  const allRestarts = [...restarts];
+  const [givenUp, allRestarts] = partition(
+    [...restarts],
+    ([vmid, { kind }]) => kind === 'Failed' && isLeftToUser(vmid),
+  );
+  const vmidsOf = (some: typeof allRestarts) => some.map(([vmid]) => vmid);
+  const namesOf = (some: typeof allRestarts) =>
+    some.map(([vmid, restart]) => (restart.kind === 'Failed' ? `${vmid} (${restart.message})` : vmid));
+  const givenUpNotes = describeGuests('did not start, and are not tried again', namesOf(givenUp));
   const runningStarts = allRestarts.filter(([, { kind }]) => kind === 'Starting');
   const downGuests = allRestarts.filter(([, { kind }]) => kind === 'Down' || kind === 'Failed');
-  const vmidsOf = (some: typeof allRestarts) => some.map(([vmid]) => vmid);
   if (request === undefined || (request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early))
     return {
-      unfinished: describeGuests('are starting', vmidsOf(runningStarts)),
+      unfinished: [...givenUpNotes, ...describeGuests('are starting', vmidsOf(runningStarts))],
       toStart: runningStarts.length > 0 ? [] : vmidsOf(downGuests),
     };
   const isLost = request.ageMs > REQUEST_LOST_AFTER_MS;
   const [failedStarts, openStarts] = partition(downGuests, ([, { kind }]) => kind === 'Failed' || isLost);
-  const names = failedStarts.map(([vmid, restart]) =>
-    restart.kind === 'Failed' ? `${vmid} (${restart.message})` : vmid,
-  );
-  const isDue = ([vmid, { kind }]: (typeof allRestarts)[number]) =>
-    kind === 'Down' || (request.ageMs > REPEAT_AFTER_MS.late && !isLeftToUser(vmid));
+  const outcome = request.wasEarly ? 'did not start, and are tried again' : 'did not start again';
+  const isDue = request.ageMs > REPEAT_AFTER_MS.late;
   return {
     unfinished: [
-      ...describeGuests(
-        request.wasEarly ? 'did not start, and are tried again' : 'did not start again',
-        names,
-      ),
+      ...givenUpNotes,
+      ...describeGuests(outcome, namesOf(failedStarts)),
       ...describeGuests('are starting', vmidsOf([...runningStarts, ...openStarts])),
     ],
-    toStart: vmidsOf(failedStarts.filter(isDue)),
+    toStart: vmidsOf(failedStarts.filter(([, { kind }]) => kind === 'Down' || isDue)),
   };
 }
 
