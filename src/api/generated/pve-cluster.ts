@@ -220,7 +220,7 @@ export interface PveClusterStatus {
    */
   readonly runs?: readonly ListedRun[];
   /**
-   * Guests that ran before a migration or a reboot, and were found down or frozen afterwards. While one is listed and not accepted, no migration or reboot starts in the cluster.
+   * Guests that ran before a migration or a reboot, and were found down or frozen afterwards. Until each runs or is accepted, no migration or reboot starts in the cluster.
    */
   readonly harmedGuests?: readonly HarmedGuest[];
   /**
@@ -530,9 +530,13 @@ export interface HarmedGuest {
    */
   readonly wasStopped?: boolean;
   /**
-   * How far a container that did not start on its target has got on its way back to its source. Blocked means that the source is offline or lacks room, and Forbidden that the credentials lack VM.PowerMgmt.
+   * How far a container that did not start on its target has got on its way back to its source. Blocked means that the source is offline, lacks room or is refused, and Forbidden that the credentials lack VM.PowerMgmt.
    */
   readonly retreat?: 'Due' | 'Blocked' | 'Forbidden' | 'Arrived' | 'Starting' | 'Ended';
+  /**
+   * Why Proxmox does not let the container go back to its source.
+   */
+  readonly refusal?: string;
   /**
    * The VMID of the guest that came to harm before this one. Set if that makes this guest count as harmed.
    */

@@ -10,8 +10,7 @@ export const MIN_ARC_FRACTION = 1 / 32;
 /** The default maximum size of that cache on Proxmox VE 8, unless the installer has capped it. */
 const MAX_ARC_FRACTION = 1 / 2;
 
-type AccountSettings = Pick<BalanceSettings, 'zfsCacheBytes' | 'strategy'> &
-  Partial<Pick<BalanceSettings, 'goals' | 'placement'>>;
+type AccountSettings = Partial<Pick<BalanceSettings, 'zfsCacheBytes' | 'strategy' | 'goals' | 'placement'>>;
 
 /**
  * Returns the cluster with the memory that each node truly uses. Every decision about memory starts here, and

@@ -20,13 +20,14 @@ export async function startRetreats(context: MigrationContext): Promise<void> {
   for (const guest of dueRetreats(context)) {
     const { vmid, type, name, target: source, source: target = '' } = guest;
     if (allEntriesInFlight(record.status, context.others()).some((entry) => entry.vmid === vmid)) continue;
-    const stage = await checkRetreat(createLookContext(context), guest);
-    const before = stage === 'Due' ? await ifNodeResponds(readTasksIfUntouched(context, guest)) : undefined;
+    const check = await checkRetreat(createLookContext(context), guest);
+    const isDue = check.retreat === 'Due';
+    const before = isDue ? await ifNodeResponds(readTasksIfUntouched(context, guest)) : undefined;
     // A user may have stopped the work, or have accepted the harm, during these reads.
     if (!dueRetreats(context).some((each) => each.vmid === vmid)) continue;
     if (!before) {
       // The watch sets the stage back once the obstacle is gone, which brings the owner here again.
-      await guestWatch.store((lists) => withRetreat(lists, vmid, stage === 'Due' ? 'Blocked' : stage));
+      await guestWatch.store((lists) => withRetreat(lists, vmid, isDue ? { retreat: 'Blocked' } : check));
       continue;
     }
     const reason = `It did not start on ${source}, so it goes back to where it ran.`;

@@ -1,38 +1,46 @@
 import { likelyCopiedBytes } from '../../balancing/constraints/volumes.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
 import {
   type Cluster,
   type Guest,
   isInRequestedMaintenance,
   onlineNodes,
 } from '../../balancing/model/cluster.ts';
+import type { ExaminedGuest } from '../../balancing/model/guest-examination.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { LookContext } from './guest-finding.ts';
-import type { RetreatStage } from './retreats.ts';
+import type { RetreatCheck } from './retreats.ts';
 import type { ListedGuest } from './watch-record.ts';
 
 /** Reads whether a container that is stopped on its target could be migrated back to its source, and started there. */
-export async function checkRetreat(context: LookContext, guest: ListedGuest): Promise<RetreatStage> {
+export async function checkRetreat(context: LookContext, guest: ListedGuest): Promise<RetreatCheck> {
+  const { proxmox, signal } = context;
+  const { vmid, type, node, source: target = '' } = guest;
+  const inventory = await ifNodeResponds(context.readInventory());
+  const reading = await ifNodeResponds(proxmox.examineGuest({ vmid, type, node, target }, signal));
+  const examination = reading?.kind === 'Examined' ? reading : undefined;
+  const refusal = examination?.refusals.find((each) => each.node === target)?.reasons.join(', and ');
   // After a Bulk Shutdown, somebody relies on guests staying down.
-  if ((await ifNodeResponds(context.readInventory()))?.bulkShutdown) return 'Ended';
-  const mayStart = await ifNodeResponds(context.proxmox.mayStartGuest(guest.vmid, context.signal));
-  if (mayStart === false) return 'Forbidden';
-  return mayStart && (await ifNodeResponds(readHasRoom(context, guest))) ? 'Due' : 'Blocked';
+  if (inventory?.bulkShutdown) return { retreat: 'Ended', refusal };
+  const mayStart = await ifNodeResponds(proxmox.mayStartGuest(vmid, signal));
+  if (mayStart === false) return { retreat: 'Forbidden', refusal };
+  const isDue = mayStart && !refusal && inventory && examination && hasRoom(guest, examination, inventory);
+  return { retreat: isDue ? 'Due' : 'Blocked', refusal };
 }
 
 /** Whether the source is online and has room. No margin stays free, because the container was there a moment ago. */
-async function readHasRoom(
-  { proxmox, signal, readInventory }: LookContext,
-  { vmid, type, node, source = '', startTime }: ListedGuest,
-): Promise<boolean> {
-  const { cluster, quorate, proxmoxTime } = await readInventory();
+function hasRoom(
+  { vmid, source = '', startTime }: ListedGuest,
+  examination: ExaminedGuest,
+  { cluster, quorate, proxmoxTime }: Inventory,
+): boolean {
   const guest = cluster.guests.find((each) => each.vmid === vmid);
   const sourceNode = cluster.nodes.find(({ name }) => name === source);
   // HA's maintenance mode concerns only HA's guests.
   const isOnline = sourceNode?.availability === 'Online' || isInRequestedMaintenance(sourceNode);
   if (!guest || !quorate || !isOnline) return false;
   if (!hasMemoryFor(guest, source, cluster, proxmoxTime - Date.parse(startTime))) return false;
-  const examination = await proxmox.examineGuest({ vmid, type, node, target: source }, signal);
-  if (examination.kind !== 'Examined') return false;
   const storage = (name: string) => cluster.storages.find((each) => each.name === name);
   const copies = likelyCopiedBytes([{ ...guest, examination }], { storage });
   return [...copies].every(([name, bytes]) => bytes <= freeBytes(storage(name), source));
@@ -48,7 +56,8 @@ function hasMemoryFor(container: Guest, source: string, cluster: Cluster, awayMs
       node === source && status === 'running' && uptimeSeconds * 1_000 < awayMs,
   );
   if (!hasNewGuest) return true;
-  const stats = onlineNodes(cluster).find(({ name }) => name === source)?.stats;
+  // What is likely a ZFS cache counts as free too, because the container is down, and rarely needs its whole limit.
+  const stats = onlineNodes(accountMemory(cluster, {})).find(({ name }) => name === source)?.stats;
   return stats !== undefined && container.memoryMaxBytes <= stats.memoryTotalBytes - stats.memoryUsedBytes;
 }
 

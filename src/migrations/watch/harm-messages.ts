@@ -3,6 +3,7 @@ import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { causeOf, harmStateOf } from './watch-state.ts';
 
 /** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
@@ -160,12 +161,18 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
 
 /** Says how a container that is stopped on its target gets back to its source. Undefined if it has no such way. */
 function describeRetreat(guest: HarmedGuest): string | undefined {
-  const { vmid, node, source, target, state, locked, retreat } = guest;
+  const { vmid, node, source, target, state, locked, retreat, refusal } = guest;
   if (retreat === 'Arrived' || retreat === 'Starting')
     return `It is back on ${source}, and is being started.`;
   if (retreat === undefined || node !== target || state !== 'Stopped' || locked) return undefined;
   const commands = `run \`pct migrate ${vmid} ${source}\` on ${target}, and then \`pct start ${vmid}\` on ${source}`;
   const repair = `Or repair the cause, then run \`pct start ${vmid}\` on ${target}.`;
+  if (refusal !== undefined) {
+    const cause = asSentence(`Proxmox does not let it go back to ${source}: ${refusal}`);
+    return retreat === 'Blocked'
+      ? `${cause} It is migrated back once Proxmox allows that. ${repair}`
+      : `${cause} ${repairAdvice(guest, `pct start ${vmid}`)}`;
+  }
   switch (retreat) {
     case 'Due':
       return `It is migrated back to ${source} and started there, unless its policy or maintenance is stopped or deleted. In that case, ${commands}.`;

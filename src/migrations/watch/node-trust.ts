@@ -170,12 +170,10 @@ function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): N
   const guest = record.harmedGuests?.find(
     (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
   );
-  return (
-    guest && {
-      cause: `guest ${guest.vmid} was harmed there`,
-      remedy: `start or stop that guest, or ${remedy}`,
-    }
-  );
+  if (!guest) return undefined;
+  // Proxmox records no task for the stop of a stopped container.
+  const action = guest.type === 'lxc' && guest.state === 'Stopped' ? 'start' : 'start or stop';
+  return { cause: `guest ${guest.vmid} was harmed there`, remedy: `${action} that guest, or ${remedy}` };
 }
 
 function incidentsSinceRepair(record: WatchRecord, node: BootedNode, now: number): readonly Incident[] {

@@ -133,7 +133,7 @@ async function storeLooks(
     const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
     const judgedLook = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
     const step = retreatStep(guest, judgedLook);
-    const retreat = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
+    const check = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
     const isStartDue = isHarmed(guest) ? step === 'Start' : mayRestart(guest, judgedLook);
     const isRestarted = isStartDue && (await requestRestart(context, guest, look));
     sightings.set(guest.vmid, {
@@ -147,7 +147,7 @@ async function storeLooks(
     });
     // Nothing is known about the guest on its new node, so it is due at once.
     if (look.finding.kind === 'Moved') sightings.delete(guest.vmid);
-    if (!isRestarted) changes.push((record) => afterLook(record, guest, { ...judgedLook, retreat }));
+    if (!isRestarted) changes.push((record) => afterLook(record, guest, { ...judgedLook, ...check }));
   }
   await context.store((record) => changes.reduce((lists, change) => change(lists), record));
   announceChanges(context.announce, oldLists, context.lists());
@@ -206,7 +206,8 @@ async function requestRestart(
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
     async storeIntent() {
-      if (isHarmed(guest)) return await context.store((record) => withRetreat(record, vmid, 'Starting'));
+      if (isHarmed(guest))
+        return await context.store((record) => withRetreat(record, vmid, { retreat: 'Starting' }));
       const since = formatTime(await proxmox.readTime(signal));
       const { proven: _, ...entry } = guest;
       await context.store((record) => withWatched(record, [{ ...entry, since, restart: 'Requested' }]));
@@ -218,6 +219,6 @@ async function requestRestart(
   else announce.restarted(guest);
   // Only this request ends a retreat, so it is repeated for a while unless Proxmox has taken it.
   if (response.kind !== 'Accepted' && isHarmed(guest) && !isRetreatLate(guest, proxmoxTime))
-    await context.store((record) => withRetreat(record, vmid, 'Arrived'));
+    await context.store((record) => withRetreat(record, vmid, { retreat: 'Arrived' }));
   return true;
 }

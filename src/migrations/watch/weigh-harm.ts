@@ -6,6 +6,7 @@ import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backof
 import type { SuspectFinding } from './guest-finding.ts';
 import { countsAgainst, liveIncidents, withIncident, withoutProof } from './node-trust.ts';
 import { mayBeOwnDoing } from './own-doing.ts';
+import { type RetreatCheck, withStage } from './retreats.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from './watch-record.ts';
 import { causeOf } from './watch-state.ts';
 
@@ -15,10 +16,11 @@ import { causeOf } from './watch-state.ts';
  */
 
 /** What was found about a watched guest. */
-export interface FoundHarm extends Pick<SuspectFinding, 'harm' | 'nodeWentDown' | 'lostTarget'> {
+export interface FoundHarm
+  extends Pick<SuspectFinding, 'harm' | 'nodeWentDown' | 'lostTarget'>,
+    Partial<RetreatCheck> {
   /** Where the guest is now. */
   readonly node: string;
-  readonly retreat?: HarmedGuest['retreat'];
   /** On the Proxmox clock. */
   readonly time: number;
   /** Whether a maintenance is working on a node of the cluster. Its next step may be a reboot. */
@@ -90,21 +92,15 @@ function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incide
 
 function toHarmedGuest(
   guest: WatchedGuest,
-  { harm, node, nodeWentDown, lostTarget, retreat, time }: FoundHarm,
+  { harm, node, nodeWentDown, lostTarget, retreat, refusal, time }: FoundHarm,
 ): HarmedGuest {
   const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...keptFields } = guest;
   // HA may have recovered the guest on its source, where our migration's tasks would explain that start.
   const startTime = node !== guest.node && node === guest.source ? guest.since : guest.startTime;
   const entry = { ...keptFields, node, startTime, state: harm.state, harmTime: formatTime(time) };
-  return withState(
-    {
-      ...entry,
-      ...(nodeWentDown && { nodeWentDown }),
-      ...(lostTarget && { lostTarget }),
-      ...(retreat && { retreat }),
-    },
-    harm,
-  );
+  const flags = { ...(nodeWentDown && { nodeWentDown }), ...(lostTarget && { lostTarget }) };
+  const harmedGuest = withState({ ...entry, ...flags }, harm);
+  return retreat ? withStage(harmedGuest, { retreat, refusal }) : harmedGuest;
 }
 
 /** Lists a guest as possibly harmed. A full list loses its oldest entries. */

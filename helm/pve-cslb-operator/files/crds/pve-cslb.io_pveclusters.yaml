@@ -640,7 +640,7 @@ spec:
                 harmedGuests:
                   description: >-
                     Guests that ran before a migration or a reboot, and were found down or frozen
-                    afterwards. While one is listed and not accepted, no migration or reboot starts
+                    afterwards. Until each runs or is accepted, no migration or reboot starts
                     in the cluster.
                   type: array
                   maxItems: 64
@@ -734,11 +734,16 @@ spec:
                       retreat:
                         description: >-
                           How far a container that did not start on its target has got on its way back to
-                          its source. Blocked means that the source is offline or lacks room, and Forbidden
-                          that the credentials lack VM.PowerMgmt.
+                          its source. Blocked means that the source is offline, lacks room or is refused, and
+                          Forbidden that the credentials lack VM.PowerMgmt.
                         type: string
                         enum: [Due, Blocked, Forbidden, Arrived, Starting, Ended]
                         maxLength: 9
+                      refusal:
+                        description: >-
+                          Why Proxmox does not let the container go back to its source.
+                        type: string
+                        maxLength: 160
                       follows:
                         description: >-
                           The VMID of the guest that came to harm before this one. Set if that makes
