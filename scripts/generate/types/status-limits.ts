@@ -96,6 +96,7 @@ const KINDS = [
     paths: [
       'harmedGuests',
       'harmedGuests[].detail',
+      'harmedGuests[].refusal',
       'history',
       'incidents',
       'kubernetes.nodes',

@@ -85,6 +85,7 @@ export const MAINTENANCE_LIMITS = {
 export const CLUSTER_LIMITS = {
   'harmedGuests': 64,
   'harmedGuests[].detail': 160,
+  'harmedGuests[].refusal': 160,
   'history': 100,
   'incidents': 64,
   'kubernetes.nodes': 300,

@@ -133,7 +133,7 @@ async function storeLooks(
     const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
     const judgedLook = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
     const step = retreatStep(guest, judgedLook);
-    const check = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
+    const retreatCheck = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
     const isStartDue = isHarmed(guest) ? step === 'Start' : mayRestart(guest, judgedLook);
     const isRestarted = isStartDue && (await requestRestart(context, guest, look));
     sightings.set(guest.vmid, {
@@ -147,7 +147,7 @@ async function storeLooks(
     });
     // Nothing is known about the guest on its new node, so it is due at once.
     if (look.finding.kind === 'Moved') sightings.delete(guest.vmid);
-    if (!isRestarted) changes.push((record) => afterLook(record, guest, { ...judgedLook, ...check }));
+    if (!isRestarted) changes.push((record) => afterLook(record, guest, { ...judgedLook, retreatCheck }));
   }
   await context.store((record) => changes.reduce((lists, change) => change(lists), record));
   announceChanges(context.announce, oldLists, context.lists());

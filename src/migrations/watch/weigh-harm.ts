@@ -16,11 +16,10 @@ import { causeOf } from './watch-state.ts';
  */
 
 /** What was found about a watched guest. */
-export interface FoundHarm
-  extends Pick<SuspectFinding, 'harm' | 'nodeWentDown' | 'lostTarget'>,
-    Partial<RetreatCheck> {
+export interface FoundHarm extends Pick<SuspectFinding, 'harm' | 'nodeWentDown' | 'lostTarget'> {
   /** Where the guest is now. */
   readonly node: string;
+  readonly retreatCheck?: RetreatCheck | undefined;
   /** On the Proxmox clock. */
   readonly time: number;
   /** Whether a maintenance is working on a node of the cluster. Its next step may be a reboot. */
@@ -92,7 +91,7 @@ function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incide
 
 function toHarmedGuest(
   guest: WatchedGuest,
-  { harm, node, nodeWentDown, lostTarget, retreat, refusal, time }: FoundHarm,
+  { harm, node, nodeWentDown, lostTarget, retreatCheck, time }: FoundHarm,
 ): HarmedGuest {
   const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...keptFields } = guest;
   // HA may have recovered the guest on its source, where our migration's tasks would explain that start.
@@ -100,7 +99,7 @@ function toHarmedGuest(
   const entry = { ...keptFields, node, startTime, state: harm.state, harmTime: formatTime(time) };
   const flags = { ...(nodeWentDown && { nodeWentDown }), ...(lostTarget && { lostTarget }) };
   const harmedGuest = withState({ ...entry, ...flags }, harm);
-  return retreat ? withStage(harmedGuest, { retreat, refusal }) : harmedGuest;
+  return retreatCheck ? withStage(harmedGuest, retreatCheck) : harmedGuest;
 }
 
 /** Lists a guest as possibly harmed. A full list loses its oldest entries. */

@@ -83,7 +83,12 @@ describe('the stage of a retreat after a look', () => {
     ({ ...lookAt(seconds, STOPPED), finding }) as JudgedLook;
   const UNREADABLE = { kind: 'Unreadable' };
   const CASES: readonly (readonly [string, ListedGuest, JudgedLook, string])[] = [
-    ['the check has found an obstacle', inStage('Due'), { ...DOWN, retreat: 'Blocked' }, 'Blocked'],
+    [
+      'the check has found an obstacle',
+      inStage('Due'),
+      { ...DOWN, retreatCheck: { retreat: 'Blocked' } },
+      'Blocked',
+    ],
     ['the container cannot be read for an hour', inStage('Blocked'), found(3_600, UNREADABLE), 'Blocked'],
     ['a user has moved the container', inStage('Due'), found(90, { kind: 'Moved', node: 'pve3' }), 'Ended'],
     [

@@ -201,6 +201,7 @@ describe('watchGuests with a container that retreats', () => {
     const record = { watchedGuests: [watched({ type: 'lxc', restart: 'Allowed' })] };
     const proxmox = {
       mayStartGuest: async () => false,
+      examineGuest: async () => ({ kind: 'Examined', refusals: [] }),
       readDownCause: async () => ({ kind: 'StartFailed', errorText: 'no bridge' }),
     };
     const { lists } = await round(record, { ...CONFIRMED, proxmox });
