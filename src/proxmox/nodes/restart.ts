@@ -12,7 +12,7 @@ import { isSet } from '../responses/lenient.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
 import { isNeedlessStart } from '../tasks/failed-start.ts';
-import { POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
+import { DOWN_TASK_TYPES, POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import { readShutdowns } from './shutdowns.ts';
 
@@ -40,8 +40,8 @@ export type Restart =
   | { readonly kind: 'Down' }
   | { readonly kind: 'Starting' }
   /**
-   * The guest must not be started. Either it has already been started since the shutdown, or a user stopped
-   * it before the shutdown or after a failed start.
+   * The guest must not be started. It has been started or restored since the shutdown, or a user stopped it before
+   * the shutdown or after a failed start. Proxmox records no task for the stop of a stopped container.
    */
   | { readonly kind: 'LeftAlone' }
   /** The start failed. `message` is the task's exit status. */
@@ -90,7 +90,10 @@ export async function readRestarts(
  */
 function restartOf(tasks: readonly TaskEntry[], shutdownTime: number | undefined, since: number): Restart {
   const [start] = newestFirst(tasks, POWER_ON_TASK_TYPES, shutdownTime ?? since);
-  const [stop] = newestFirst(tasks, POWER_OFF_TASK_TYPES, since);
+  const [stop] = newestFirst(tasks, DOWN_TASK_TYPES, since);
+  // A node's shutdown only powers guests off, so any other task since then is a user's, such as a restore.
+  const isUsersTask = stop !== undefined && !POWER_OFF_TASK_TYPES.includes(stop.type);
+  if (isUsersTask && stop.starttime * 1_000 >= (shutdownTime ?? since)) return { kind: 'LeftAlone' };
   if (start) {
     if (isRunning(start)) return { kind: 'Starting' };
     const status = start.status ?? 'unexpected status';

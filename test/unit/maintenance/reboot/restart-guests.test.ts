@@ -48,6 +48,18 @@ describe('guests that a reboot has shut down', () => {
     expect(judge([FAILED], 6 * MINUTE, { isLeftToUser: true }).toStart).to.deep.equal([]);
   });
 
+  it("are not started again once they are left to the user, even in the node's first five minutes", () => {
+    for (const ageMs of [undefined, MINUTE, 2 * MINUTE])
+      expect(judge([FAILED], ageMs, { wasEarly: true, isLeftToUser: true })).to.deep.equal({
+        unfinished: ['Guests did not start, and are not tried again: 900 (no device).'],
+        toStart: [],
+      });
+  });
+
+  it('get their first start although the work is stopped', () => {
+    expect(judge([DOWN], undefined, { isLeftToUser: true }).toStart).to.deep.equal([900]);
+  });
+
   it('get a second start request if the first left no task, but not yet if their start failed', () => {
     expect(judge([DOWN, FAILED, LEFT_ALONE], 3 * MINUTE)).to.deep.equal({
       unfinished: ['Guests did not start again: 900, 901 (no device).'],

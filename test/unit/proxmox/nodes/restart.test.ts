@@ -41,6 +41,27 @@ describe('a guest that a user tried to stop just before the reboot', () => {
   }
 });
 
+describe('a guest that a user has restored or rolled back', () => {
+  const SHUTDOWN = [task('stopall', '', 2, 'root@pam'), task('qmshutdown', '901', 3, 'root@pam')];
+  const failedStart = (seconds: number) => ({
+    ...task('qmstart', '901', seconds, 'root@pam'),
+    status: 'locked',
+  });
+
+  for (const [situation, tasks, kind] of [
+    ['before its first start', [task('qmrestore', '901', 200, 'anna@pam')], 'LeftAlone'],
+    ['after a failed start', [failedStart(150), task('qmrollback', '901', 200, 'anna@pam')], 'LeftAlone'],
+    [
+      'just before a start failed',
+      [task('qmrestore', '901', 200, 'anna@pam'), failedStart(201)],
+      'LeftAlone',
+    ],
+    ['before its node shut it down', [task('qmrollback', '901', -60, 'anna@pam')], 'Down'],
+  ] as const)
+    it(`is ${kind} if that was ${situation}`, async () =>
+      expect(await restartAfter([...SHUTDOWN, ...tasks])).to.deep.equal({ kind }));
+});
+
 describe('a guest that a reboot shut down and that runs again', () => {
   it('is left alone if its last start has failed only because it was running', async () => {
     const tasks = [
