@@ -78,6 +78,21 @@ describe("the operator chart's alerts, evaluated against the operator's metrics"
     expect(await activeAlerts(world)).to.deep.equal([]);
   });
 
+  it('name a node that has failed to start a container, for a day', async () => {
+    const world = worldWithBusyNode();
+    const alertsAfter = async (hours: number) => {
+      const time = formatTime(world.clock.now() - hours * 60 * MINUTE);
+      const incidents = [{ node: 'pve2', vmid: 101, type: 'lxc', time, failedStart: true }];
+      for (const cluster of world.api.all<StoredCluster>('PveCluster'))
+        world.api.put({ ...cluster, status: { incidents } });
+      return (await activeAlerts(world)).filter((alert) => alert.startsWith('PveCslbNodeFailsStarts'));
+    };
+    expect(await alertsAfter(23)).to.deep.equal([
+      'PveCslbNodeFailsStarts cluster=lab,namespace=lab,node=pve2',
+    ]);
+    expect(await alertsAfter(25)).to.deep.equal([]);
+  });
+
   it('report a stalled maintenance until it continues', async () => {
     const world = outdatedWorld();
     world.proxmox.power.missingPrivileges = ['Sys.PowerMgmt on /nodes'];

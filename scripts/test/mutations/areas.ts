@@ -81,6 +81,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
   watch: {
     sources: [
       'src/migrations/outcome/guest-state.ts',
+      'src/migrations/watch/check-retreat.ts',
       'src/migrations/watch/own-doing.ts',
       'src/migrations/watch/watch-record.ts',
       'src/migrations/watch/watch-state.ts',

@@ -220,11 +220,6 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: COMPARES_UNDEFINED,
   },
   {
-    file: 'src/migrations/watch/watch-record.ts',
-    mutants: ['hasAcceptanceExpired: acceptedTime !== undefined -> true'],
-    reason: COMPARES_UNDEFINED,
-  },
-  {
     file: 'src/migrations/watch/judge-look.ts',
     mutants: ["confirmedHarm: finding.kind === 'Suspect' -> true"],
     reason: COMPARES_UNDEFINED,

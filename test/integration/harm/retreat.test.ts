@@ -312,7 +312,7 @@ describe('a container that does not start on the target of a drain', () => {
     site.control.actAsUser(101, 'start');
     await site.pass(60);
     expect(site.condition('Stalled')?.message).to.contain(
-      'and runs on pve1 instead. Look for the cause on pve2.',
+      'and runs on pve1 instead. Look for the cause on pve2,',
     );
     expect(site.down()).to.deep.equal([]);
   });
@@ -332,23 +332,18 @@ describe('a container that does not start on the target of a policy', () => {
       await site.pass(2);
       expect(site.down()).to.deep.equal([]);
       const { target } = site.migrations[0] ?? {};
-      await site.pass(60);
-      expect(site.migrations).to.have.lengthOf(2);
-      expect(site.ready()).to.contain(`Look for the cause on ${target}.`);
-      site.accept();
       await site.pass(180);
+      expect(site.ready()).to.contain(`${target} receives no guests for up to a day`);
       expect(site.migrations.filter((move) => move.target === target)).to.have.lengthOf(1);
       expect(site.down()).to.deep.equal([]);
     });
 
-  it('is not tried on the next node once its harm is accepted', async () => {
+  it('is not tried on the next node', async () => {
     const localVms = [102, 103].map((vmid) => vm(vmid, 'pve1', 24, ON_ZFS));
     const site = await open([container(101, 'pve1', 8, busy), ...localVms]);
     for (const node of ['pve2', 'pve3']) site.control.failStarts(node, { vmid: 101 });
     site.operate({ migration: { containers: 'Restart' } });
     await site.until(() => site.down().length > 0);
-    await site.pass(5);
-    site.accept();
     await site.pass(180);
     expect([site.failedStarts(101), site.down()]).to.deep.equal([1, []]);
   });

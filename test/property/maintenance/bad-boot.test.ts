@@ -113,3 +113,40 @@ describe('a rolling reboot of a drawn lab, in which one node boots with a fault'
     });
   }
 });
+
+describe('a policy in a drawn lab, in which one container fails to start once', function () {
+  this.timeout(300_000);
+  const open = badBootSites();
+
+  for (const [seed, tag] of taggedSeeds({ extended: [1, 2, 3] }, DRAWN_SEEDS.slice(0, 15)))
+    it(`relieves another node within an hour after every guest runs again (seed ${seed})${tag}`, async () => {
+      const lab = drawLab(seed);
+      const busy = { cpus: 4, demand: { cpu: 0.1, memory: '6Gi' }, ...(seed % 3 === 0 && HA) };
+      const crowd = [150, 151, 152, 153].map((vmid) => container(vmid, 'pve1', 8, busy));
+      const workersOn = (at: number) =>
+        [0, 1, 2, 3].map((id) => vm(100 * at + 60 + id, `pve${at}`, 1, { cpus: 4 }));
+      const workers = [...workersOn(2), ...workersOn(3)];
+      const site = await open([...lab.guests, ...crowd, ...workers], lab.changes);
+      const containers = [...lab.guests, ...crowd].filter(({ type }) => type === 'lxc');
+      for (const { vmid } of containers)
+        for (const node of ['pve2', 'pve3']) site.control.failStarts(node, { vmid });
+      site.operate({ migration: { containers: 'Restart', localDisks: lab.localDisks } });
+      await site.until(() => containers.some(({ vmid }) => site.failedStarts(vmid) > 0));
+      const { vmid = 0 } = containers.find((each) => site.failedStarts(each.vmid) > 0) ?? {};
+      const { target } = site.migrations.find((move) => move.vmid === vmid) ?? {};
+      for (const node of ['pve2', 'pve3']) site.control.allowStarts(node);
+      await site.pass(lab.restartMinutes);
+      site.restart();
+      await site.until(() => site.down().length === 0);
+
+      const count = site.migrations.length;
+      const busyNode = target === 'pve2' ? 'pve3' : 'pve2';
+      const load = workers.filter((worker) => site.nodeOf(worker.vmid) === busyNode);
+      for (const worker of load) site.control.setDemand(worker.vmid, { cpu: 4 });
+      await site.until(() => site.migrations.slice(count).some(({ source }) => source === busyNode));
+      const relief = site.migrations.slice(count).find(({ source }) => source === busyNode);
+      expect(site.failedStarts(vmid)).to.equal(1);
+      // HA starts a container a second time, which works, so only the other targets count as broken.
+      if (site.nodeOf(vmid) !== target) expect(relief?.target).to.equal('pve1');
+    });
+});

@@ -1,0 +1,171 @@
+// @extended: It runs many variants on the simulator.
+
+import { expect } from 'chai';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { STOPPED } from '../../../src/api/resource.ts';
+import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
+import { container, HA, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const RESTART = { migration: { containers: 'Restart' } };
+const DAY_MINUTES = 24 * 60;
+
+describe('a policy whose container does not start on its target', () => {
+  const open = badBootSites();
+  const VMS = [4, 2, 3].flatMap((length, at) =>
+    Array.from({ length }, (_, n) => vm(110 + 100 * at + n, `pve${at + 1}`, 4, { cpus: 4 })),
+  );
+  const SPEC = { exclusions: { vmids: [110, 111, 112, 113] }, ...RESTART };
+
+  async function failOnce(traits: Partial<GuestDocument> = {}) {
+    const busy = container(101, 'pve1', 12, { demand: { cpu: 0.5, memory: '7Gi' }, ...traits });
+    const site = await open([busy, ...VMS], { nodes: nodes(3, 8, '36Gi') });
+    site.control.failStarts('pve2', { vmid: 101 });
+    site.operate(SPEC);
+    await site.until(() => site.failedStarts(101) > 0);
+    return site;
+  }
+  type Site = Awaited<ReturnType<typeof failOnce>>;
+
+  async function expectReliefWithoutTarget(site: Site) {
+    expect(site.down()).to.deep.equal([]);
+    const count = site.migrations.length;
+    for (const vmid of [310, 311, 312]) site.control.setDemand(vmid, { cpu: 4 });
+    await site.pass(30);
+    const moves = site.migrations.slice(count).map(({ source, target }) => `${source}>${target}`);
+    expect(new Set(moves)).to.deep.equal(new Set(['pve3>pve1']));
+    expect(site.ready()).to.contain('pve2 receives no guests for up to a day, because container 101');
+    expect(site.warnings('GuestHarmed').at(-1)).to.contain('Look for the cause on pve2, which receives no');
+  }
+
+  for (const [mover, traits] of [
+    ['the operator', {}],
+    ['HA', HA],
+  ] as const)
+    it(`relieves another node once ${mover} has moved the container, and sends that target no guest`, async () => {
+      const site = await failOnce(traits);
+      await site.pass(15);
+      await expectReliefWithoutTarget(site);
+    });
+
+  it("relieves another node once the container's owner has moved and started it", async () => {
+    const site = await failOnce();
+    site.edit({ suspend: true });
+    await site.pass(2);
+    site.control.bulkMigrate('pve2', [101], 'pve1');
+    await site.pass(1);
+    site.control.actAsUser(101, 'start');
+    site.edit({ suspend: false });
+    await site.pass(12);
+    await expectReliefWithoutTarget(site);
+  });
+
+  it('keeps guests off the target if the owner reboots the container, and uses that node again after a day', async () => {
+    const site = await failOnce(HA);
+    await site.pass(15);
+    site.control.actAsUser(101, 'reboot');
+    await site.pass(10);
+    await expectReliefWithoutTarget(site);
+    site.control.allowStarts('pve2');
+    await site.passWithoutOperator(DAY_MINUTES);
+    await site.pass(30);
+    expect(site.migrations.at(-1)?.target).to.equal('pve2');
+  });
+
+  it('stops all work if the target crashes, although HA runs the container elsewhere', async () => {
+    const site = await failOnce(HA);
+    site.control.panic('pve2');
+    await site.pass(20);
+    expect(site.down()).not.to.include(101);
+    expect(site.ready()).to.contain('No migration or reboot starts meanwhile.');
+  });
+});
+
+describe('a rolling reboot whose container has gone back to another node', () => {
+  const open = badBootSites();
+
+  it('reboots no further node, even days later', async () => {
+    const site = await open([container(101, 'pve1', 2), vm(201, 'pve2', 4), vm(301, 'pve3', 8)]);
+    site.control.addBootFault({ node: 'pve1', failContainerStarts: true });
+    site.maintain({ action: 'Reboot', nodes: ['*'], onlyIf: 'Always', ...RESTART });
+    await site.until(() => site.failedStarts(101) > 0);
+    await site.pass(15);
+    expect(site.condition('Stalled')?.message).to.contain('This maintenance waits meanwhile.');
+    expect(site.maintenance().node).to.equal(undefined);
+    await site.passWithoutOperator(2 * DAY_MINUTES);
+    await site.pass(15);
+    expect(site.condition('Stalled')).to.include({ reason: 'NodeDegraded' });
+    expect([site.rebooted(), site.down(), site.failedStarts(101)]).to.deep.equal([['pve1'], [], 1]);
+  });
+});
+
+describe('a container whose way back Proxmox refuses', () => {
+  const open = badBootSites();
+
+  it('is listed with the version that its old node needs, and never with that migration as advice', async () => {
+    const hosts = nodes(3, 16, '64Gi').map((host, at) => ({ ...host, version: at === 0 ? '9.2' : '9.3' }));
+    const site = await open([container(101, 'pve1', 2), vm(301, 'pve3', 8)], { nodes: hosts });
+    site.control.failStarts('pve2');
+    site.maintain({ action: 'Drain', nodes: ['pve1'], ...RESTART });
+    await site.pass(10);
+    for (const outlook of ['It is migrated back once Proxmox allows that.', 'Repair the cause, then run']) {
+      expect(site.condition('Stalled')?.message)
+        .to.match(/does not let it go back to pve1: .*upgrade its packages .*9\.2\.33/)
+        .and.contain(outlook)
+        .and.not.contain('pct migrate');
+      await site.passWithoutOperator(180);
+      await site.pass(2);
+    }
+    expect(site.maintenance().history).to.have.lengthOf(1);
+  });
+
+  it('is listed with the error of its failed migration back', async () => {
+    const site = await open([container(101, 'pve1', 2), vm(301, 'pve3', 8)]);
+    site.control.failStarts('pve2');
+    site.maintain({ action: 'Drain', nodes: ['pve1'], ...RESTART });
+    await site.until(() => site.failedStarts(101) > 0);
+    site.control.failNextMigration(101, 'migration aborted');
+    await site.pass(5);
+    expect(site.condition('Stalled')?.message)
+      .to.contain('does not let it go back to pve1: ')
+      .and.not.contain('pct migrate');
+  });
+});
+
+describe("a guest that does not start in its node's first five minutes", () => {
+  const open = badBootSites();
+
+  async function failAfterBoot(make: typeof vm) {
+    const site = await open([make(101, 'pve1', 2, ON_ZFS), vm(201, 'pve2', 4)]);
+    site.control.addBootFault({ node: 'pve1', failStarts: true });
+    site.maintain({ action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' });
+    await site.until(() => site.failedStarts(101) > 0);
+    await site.pass(0.2);
+    site.control.repairNode('pve1');
+    return site;
+  }
+
+  for (const type of ['qmrestore', 'qmrollback', 'vzrestore', 'vzrollback'])
+    it(`stays stopped after its owner's task ${type}`, async () => {
+      const site = await failAfterBoot(type.startsWith('qm') ? vm : container);
+      site.control.runTask({ node: 'pve1', type, id: '101', user: 'root@pam', durationMs: 20_000 });
+      await site.pass(15);
+      expect([site.down(), site.harmed()]).to.deep.equal([[101], []]);
+    });
+
+  it('stays stopped and is reported during an emergency stop, and starts once that ends', async () => {
+    const site = await failAfterBoot(container);
+    site.change({}, { [STOPPED]: 'now' });
+    await site.pass(8);
+    expect([site.down(), site.harmed().map(({ vmid }) => vmid)]).to.deep.equal([[101], [101]]);
+    site.change({}, {});
+    await site.complete();
+    expect(site.down()).to.deep.equal([]);
+  });
+
+  it('is started again if it is a container whose stop Proxmox has refused without a task', async () => {
+    const site = await failAfterBoot(container);
+    expect(() => site.control.actAsUser(101, 'stop')).to.throw('CT 101 not running');
+    await site.pass(2);
+    expect(site.down()).to.deep.equal([]);
+  });
+});
