@@ -17,7 +17,7 @@ const SHUTDOWN_TIMEOUT_MS = 60_000;
 export function actAsUser(cluster: Cluster, guest: Guest, action: UserAction): Task {
   const isHa = isHaManaged(cluster, guest);
   // Proxmox refuses this before it creates a task.
-  if (!isHa && guest.type === 'lxc' && guest.status === 'stopped' && ['stop', 'shutdown'].includes(action))
+  if (guest.type === 'lxc' && guest.status === 'stopped' && ['stop', 'shutdown'].includes(action))
     throw new Error(`${nameOf(guest)} not running`);
   const command = (name: string, finish: () => void) =>
     startTask(cluster, guest, name, function* () {

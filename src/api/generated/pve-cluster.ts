@@ -220,7 +220,7 @@ export interface PveClusterStatus {
    */
   readonly runs?: readonly ListedRun[];
   /**
-   * Guests that ran before a migration or a reboot, and were found down or frozen afterwards. Until each runs or is accepted, no migration or reboot starts in the cluster.
+   * Guests that ran before a migration or a reboot, and were found down or frozen afterwards. No migration or reboot starts in the cluster, unless each is accepted, or has only failed to start and runs on another node.
    */
   readonly harmedGuests?: readonly HarmedGuest[];
   /**

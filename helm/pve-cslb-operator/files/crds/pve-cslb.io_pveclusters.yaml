@@ -640,8 +640,8 @@ spec:
                 harmedGuests:
                   description: >-
                     Guests that ran before a migration or a reboot, and were found down or frozen
-                    afterwards. Until each runs or is accepted, no migration or reboot starts
-                    in the cluster.
+                    afterwards. No migration or reboot starts in the cluster, unless each is accepted,
+                    or has only failed to start and runs on another node.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
