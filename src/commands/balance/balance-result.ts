@@ -29,7 +29,7 @@ export function balanceResult(
     return { isGood: isGood && !hasFailed, message: present([summary, detail]).join(' ') };
   };
   const harmed = watch.harmWait();
-  const harm = harmed ? describeWait(harmed) : watch.describeNewPossibleHarm();
+  const harm = harmed ? describeWait(harmed) : watch.describeNewHarm();
   if (harm !== undefined) return result(false, harm);
   if (migrations.length > 0) {
     const isOverdue = migrations.some(({ state }) => state === 'Overdue');

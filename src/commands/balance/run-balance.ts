@@ -159,7 +159,7 @@ async function advanceRun(
   const { record } = run;
   const wasObstructed = context.scratch.run?.obstacle !== undefined;
   await watchGuests(watching);
-  const hasFoundHarm = record.watch.describeNewPossibleHarm() !== undefined;
+  const hasFoundHarm = record.watch.describeNewHarm() !== undefined;
   if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
   await followMigrations(context);
   const isHarmed = hasFoundHarm || record.watch.harmWait() !== undefined;

@@ -1,17 +1,25 @@
 import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
+import { partition } from '../../lib/collections.ts';
+import { present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../../migrations/guest-watch.ts';
-import { describePossiblyHarmed, harmWait, newestHarmTime } from '../../migrations/watch/harm-messages.ts';
+import {
+  describeHarmedGuest,
+  describePossiblyHarmed,
+  harmWait,
+  newestHarmTime,
+} from '../../migrations/watch/harm-messages.ts';
 import { openHarm, type WatchRecord } from '../../migrations/watch/watch-record.ts';
+import { harmStateOf } from '../../migrations/watch/watch-state.ts';
 import { CONNECTION_OPTIONS } from '../connection/connection-options.ts';
 import { withoutSecrets } from '../option-table.ts';
 
 /** The watch of `cslb balance`, whose lists are in its state file. */
 export interface RunWatch extends GuestWatch {
   readonly sightings: Sightings;
-  /** Returns the message about the possibly harmed guests that this run has found, or undefined if there are none. */
-  describeNewPossibleHarm(): string | undefined;
+  /** Returns the message about the harm that this run has found, and that stops no later run. Undefined if there is none. */
+  describeNewHarm(): string | undefined;
 }
 
 /** The lists of a state file. */
@@ -23,16 +31,22 @@ export interface WatchStore {
 /** @param args The run's command line, which the command that accepts harm repeats. */
 export function createRunWatch({ lists, store }: WatchStore, args: readonly string[]): RunWatch {
   const sightings: Sightings = new Map();
-  const possiblyHarmed = () => lists().possiblyHarmedGuests ?? [];
+  const runningElsewhere = () =>
+    lists().harmedGuests?.filter((each) => harmStateOf(each) === 'RunsElsewhere') ?? [];
+  const toleratedGuests = () => [...(lists().possiblyHarmedGuests ?? []), ...runningElsewhere()];
   const found: HarmedGuest[] = [];
   return {
     lists,
     async store(change) {
-      const before = new Set(possiblyHarmed().map(({ vmid }) => vmid));
+      const before = new Set(toleratedGuests().map(({ vmid }) => vmid));
       await store(change);
-      found.push(...possiblyHarmed().filter(({ vmid }) => !before.has(vmid)));
+      found.push(...toleratedGuests().filter(({ vmid }) => !before.has(vmid)));
     },
-    describeNewPossibleHarm: () => describePossiblyHarmed(found),
+    describeNewHarm() {
+      const [movedGuests, otherGuests] = partition(found, (each) => harmStateOf(each) === 'RunsElsewhere');
+      const texts = present([...movedGuests.map(describeHarmedGuest), describePossiblyHarmed(otherGuests)]);
+      return texts.length === 0 ? undefined : texts.join(' ');
+    },
     sightings,
     sightingOf: (guest) => sightingIn(sightings, guest),
     harmWait(select = openHarm) {

@@ -143,19 +143,22 @@ describe('cslb on a node that cannot start containers', function () {
   });
 
   for (const flags of ['', ' --no-wait'])
-    it(`takes a container back in balance${flags}, and migrates nothing more`, async () => {
+    it(`takes a container back in balance${flags}, reports that once for each target, and then avoids it`, async () => {
       const busy = { demand: { cpu: 0.1, memory: '7Gi' } };
       const crowd = [1, 2, 3, 4, 5, 6].map((id) => container(100 + id, 'pve1', 8, busy));
       const { cslb, control, clock, down, guest } = await open(ordinaryCluster(crowd));
       for (const node of ['pve2', 'pve3']) control.failStarts(node);
       const runs = [];
-      for (let run = 0; run < 3; run += 1) {
+      for (let run = 0; run < 6; run += 1) {
         runs.push(await cslb(`balance --containers Restart${flags}`));
-        if (run > 0 || flags === '') expect(down(), runs.at(-1)?.text).to.deep.equal([]);
+        if (run % 2 === 1 || flags === '') expect(down(), runs.at(-1)?.text).to.deep.equal([]);
         await clock.advance(900_000);
       }
       expect(crowd.map(({ vmid }) => guest(vmid)?.node)).to.deep.equal(crowd.map(() => 'pve1'));
-      expect(runs.at(-1)).to.include({ code: 1 });
-      expect(runs.at(-1)?.text).to.include('and runs on pve1 instead');
+      const reports = runs.filter(({ text }) => text.includes('and runs on pve1 instead'));
+      expect(reports.map(({ code }) => code)).to.deep.equal([1, 1]);
+      expect(runs.at(-1)).to.include({ code: 0 });
+      for (const node of ['pve2', 'pve3'])
+        expect(runs.at(-1)?.text).to.include(`${node} receives no guests for up to a day`);
     });
 });

@@ -37,15 +37,18 @@ describe('a policy whose target fails before the end of a migration is recorded'
   }
 
   for (const isSeen of [true, false]) {
-    it(`stalls if HA takes a container away after a failed start, which the operator ${isSeen ? 'sees' : 'misses'}`, async () => {
+    it(`avoids that node if HA takes a container away after a failed start, which the operator ${isSeen ? 'sees' : 'misses'}`, async () => {
       const world = await open(guestsOn(container, [8, 8], { ...FILLED, ...HA }), CONTAINERS);
       world.control.failStarts('pve3');
       if (!isSeen) await missFirstArrival(world);
       await world.minutes(5);
       expect(arrivals(world)).to.have.lengthOf(1);
-      expect(world.policyStalled()?.message).to.match(
-        /failed to start on pve3 .* and runs on pve[12] instead/,
-      );
+      expect(world.policyStalled()).to.equal(undefined);
+      expect(world.harmed()[0])
+        .to.include({ target: 'pve3', state: 'Restarted' })
+        .and.have.property('detail');
+      await world.minutes(60);
+      expect(arrivals(world)).to.have.lengthOf(1);
     });
   }
 });

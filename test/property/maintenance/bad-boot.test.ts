@@ -122,7 +122,7 @@ describe('a policy in a drawn lab, in which one container fails to start once', 
     it(`relieves another node within an hour after every guest runs again (seed ${seed})${tag}`, async () => {
       const lab = drawLab(seed);
       const busy = { cpus: 4, demand: { cpu: 0.1, memory: '6Gi' }, ...(seed % 3 === 0 && HA) };
-      const crowd = [150, 151, 152, 153].map((vmid) => container(vmid, 'pve1', 8, busy));
+      const crowd = [150, 151, 152, 153, 154, 155].map((vmid) => container(vmid, 'pve1', 8, busy));
       const workersOn = (at: number) =>
         [0, 1, 2, 3].map((id) => vm(100 * at + 60 + id, `pve${at}`, 1, { cpus: 4 }));
       const workers = [...workersOn(2), ...workersOn(3)];
@@ -130,7 +130,13 @@ describe('a policy in a drawn lab, in which one container fails to start once', 
       const containers = [...lab.guests, ...crowd].filter(({ type }) => type === 'lxc');
       for (const { vmid } of containers)
         for (const node of ['pve2', 'pve3']) site.control.failStarts(node, { vmid });
-      site.operate({ migration: { containers: 'Restart', localDisks: lab.localDisks } });
+      const vmids = lab.guests
+        .filter(({ node, type }) => node === 'pve1' && type === 'qemu')
+        .map(({ vmid }) => vmid);
+      site.operate({
+        exclusions: { vmids },
+        migration: { containers: 'Restart', localDisks: lab.localDisks },
+      });
       await site.until(() => containers.some(({ vmid }) => site.failedStarts(vmid) > 0));
       const { vmid = 0 } = containers.find((each) => site.failedStarts(each.vmid) > 0) ?? {};
       const { target } = site.migrations.find((move) => move.vmid === vmid) ?? {};
