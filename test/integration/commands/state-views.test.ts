@@ -47,7 +47,7 @@ describe('cslb status, history and why', () => {
   const stateFile = () =>
     join(stateFolder(), readdirSync(stateFolder()).find((name) => name.endsWith('.json')) ?? '');
 
-  it("agree with the simulator after a week of the guide's crontab line, which reminds at most once a day", async () => {
+  it("agree with the simulator after a week of the guide's crontab line, which reminds at most once a day @search", async () => {
     const containers = guestsOn('pve3', 300, [9, 9, 9, 9], {
       ...LOCAL_CONTAINER,
       demand: { cpu: 0.1, memory: '1Gi' },
