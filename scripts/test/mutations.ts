@@ -5,12 +5,9 @@
 // mutations/areas.ts names the areas with their files, and mutations/harmless.ts the mutants that may survive.
 import { parseArgs } from 'node:util';
 import { AREAS } from './mutations/areas.ts';
-import { compareSurvivors, type HarmlessMutants, isListed } from './mutations/compare-survivors.ts';
+import { compareSurvivors, countHarmless, type HarmlessMutants } from './mutations/compare-survivors.ts';
 import { HARMLESS } from './mutations/harmless.ts';
-import { type Mutant, type MutationScope, runMutants, type TriedMutant } from './mutations/run-mutants.ts';
-
-/** A harmless mutant would pass every test that it affects, so it gets only the likeliest killers. */
-const MAX_MS_IF_HARMLESS = 50;
+import { type MutationScope, runMutants, type TriedMutant } from './mutations/run-mutants.ts';
 
 const { positionals: names } = parseArgs({ allowPositionals: true });
 const unknown = names.find((name) => !Object.hasOwn(AREAS, name));
@@ -25,14 +22,10 @@ const hasFile = ({ sources }: MutationScope, file: string) =>
   sources.some((source) => source.split('#')[0] === file);
 const isChosen = ({ file }: HarmlessMutants) => !skipped.some(([, area]) => hasFile(area, file));
 
-function maxMsFor(mutant: Mutant): number {
-  return isListed(mutant, HARMLESS) ? MAX_MS_IF_HARMLESS : Number.POSITIVE_INFINITY;
-}
-
 console.log(`Mutating ${chosen.map(([name]) => name).join(', ')}`);
 const areas = chosen.map(([, area]) => area);
 const mutants: TriedMutant[] = [];
-for await (const mutant of runMutants(areas, maxMsFor)) mutants.push(mutant);
+for await (const mutant of runMutants(areas, (place) => countHarmless(place, HARMLESS))) mutants.push(mutant);
 for (const [name, area] of chosen) {
   const own = mutants.filter(({ file }) => hasFile(area, file));
   console.log(`${name}: ${own.filter(({ isKilled }) => isKilled).length} of ${own.length} mutants killed`);
@@ -44,7 +37,7 @@ if (problems.length === 0) console.log(`All ${survivors.length} survivors are li
 else {
   console.error(problems.join('\n'));
   console.error(
-    'For a survivor, add a test, remove the condition, or give the reason in scripts/test/mutations/harmless.ts. Remove a stale entry from that list.',
+    'For a survivor, add a test, remove the condition, or give the reason in scripts/test/mutations/harmless.ts. Lower a stale count in that list.',
   );
   process.exitCode = 1;
 }

@@ -1,38 +1,40 @@
-import type { Mutant } from './run-mutants.ts';
+import { keyOf, type Mutant, type Place } from './run-mutants.ts';
 
 /** Mutants of one file that no test can or should notice, for one reason. */
 export interface HarmlessMutants {
   readonly file: string;
-  /** Each as the command prints it: `function: condition -> mutation`. A line number would change with every edit. */
-  readonly mutants: readonly string[];
+  /** Their number in each top-level function. A line number or a condition's text would change with edits and renames. */
+  readonly counts: Readonly<Record<string, number>>;
   readonly reason: string;
 }
 
 type Survivor = Pick<Mutant, 'file' | 'line' | 'within' | 'text' | 'mutation'>;
 
-export function isListed(mutant: Survivor, lists: readonly HarmlessMutants[]): boolean {
-  return lists.some(({ file, mutants }) => file === mutant.file && mutants.includes(nameOf(mutant)));
+/** Returns how many mutants of a function are listed, for all reasons together. */
+export function countHarmless(place: Place, harmless: readonly HarmlessMutants[]): number {
+  return listedPlaces(harmless).filter((listed) => keyOf(listed) === keyOf(place)).length;
 }
 
-/** Returns a line for each survivor that is not listed, and for each stale entry. An entry excuses one survivor. */
+/** Describes each function whose number of survivors differs from the listed one, with all of its survivors. */
 export function compareSurvivors(
   survivors: readonly Survivor[],
   harmless: readonly HarmlessMutants[],
 ): readonly string[] {
-  const unused = harmless.flatMap(({ file, mutants }) => mutants.map((name) => `${file} ${name}`));
-  const unlisted: string[] = [];
-  for (const survivor of survivors) {
-    const position = unused.indexOf(entryOf(survivor));
-    if (position === -1) unlisted.push(`SURVIVED ${survivor.file}:${survivor.line} ${nameOf(survivor)}`);
-    else unused.splice(position, 1);
-  }
-  return [...unlisted, ...unused.map((entry) => `STALE ${entry}`)];
+  const places = new Map([...survivors, ...listedPlaces(harmless)].map((place) => [keyOf(place), place]));
+  return [...places].flatMap(([key, place]) => {
+    const own = survivors.filter((survivor) => keyOf(survivor) === key);
+    const listed = countHarmless(place, harmless);
+    if (own.length === listed) return [];
+    return [
+      `${own.length > listed ? 'SURVIVED' : 'STALE'} ${key}: ${own.length} survived, ${listed} listed`,
+      ...own.map(({ file, line, text, mutation }) => `  ${file}:${line} ${text} -> ${mutation}`),
+    ];
+  });
 }
 
-function entryOf(survivor: Survivor): string {
-  return `${survivor.file} ${nameOf(survivor)}`;
-}
-
-function nameOf({ within, text, mutation }: Survivor): string {
-  return `${within}: ${text} -> ${mutation}`;
+/** Returns the function of each listed mutant. */
+function listedPlaces(harmless: readonly HarmlessMutants[]): readonly Place[] {
+  return harmless.flatMap(({ file, counts }) =>
+    Object.entries(counts).flatMap(([within, length]) => Array.from({ length }, () => ({ file, within }))),
+  );
 }

@@ -4,41 +4,38 @@ import type { HarmlessMutants } from './compare-survivors.ts';
 export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   {
     file: 'src/migrations/record/cooldowns.ts',
-    mutants: ['normalizeCooldowns: type -> true'],
+    counts: { normalizeCooldowns: 1 },
     reason: 'It narrows a type. A field that is undefined is not stored.',
   },
   {
     file: 'src/migrations/record/failure-backoff.ts',
-    mutants: ['failureBackoff: lastEnd === undefined -> false'],
+    counts: { failureBackoff: 1 },
     reason: 'It narrows a type. The end would be NaN, for which the comparison that follows is false.',
   },
   {
     file: 'src/migrations/record/recent-failures.ts',
-    mutants: [
-      'failedArrivals: !history.some(({ outcome }) => isFailure(outcome)) -> false',
-      'failedArrivals: isFailure(outcome) -> true',
-    ],
+    counts: { failedArrivals: 2 },
     reason: 'The first line saves work. Without a failure, no target passes the test of its last failure.',
   },
   {
     file: 'src/migrations/plan/failed-targets-last.ts',
-    mutants: ['planFailedTargetsLast: reason -> true'],
+    counts: { planFailedTargetsLast: 1 },
     reason: 'It is the text of the reason, and the node accepts no guests whatever it says.',
   },
   {
     file: 'src/balancing/stages/after-failures.ts',
-    mutants: ['planHalfwayRelief: firstPlan -> true'],
+    counts: { planHalfwayRelief: 1 },
     reason: 'It narrows a type. The first step risks no failed target, so it has made that plan by then.',
   },
   {
     file: 'src/policy/evaluation/backoff-note.ts',
-    mutants: ['heldByBackoffs: migration !== undefined -> true'],
+    counts: { heldByBackoffs: 1 },
     reason:
       'Without an avoided migration, a failure is listed only for a held guest or target, which advises the retry anyway.',
   },
   {
     file: 'src/maintenance/moves/failure-wait.ts',
-    mutants: ['whyBackingOff: !failure -> false'],
+    counts: { whyBackingOff: 1 },
     reason: 'It narrows a type. A backoff needs three failures, so it has a last one.',
   },
 ];

@@ -22,6 +22,9 @@ interface SourceCondition extends Condition {
   readonly scope: MutationScope;
 }
 
+/** The function of a source file that contains a condition. */
+export type Place = Pick<SourceCondition, 'file' | 'within'>;
+
 export interface Mutant extends SourceCondition {
   readonly mutation: Mutation;
 }
@@ -41,6 +44,19 @@ interface UnchangedRun {
   misses: number;
 }
 
+/** A mutant, and the progress of the search for a test that kills it. */
+interface Trial {
+  /** The ID of the mutant's condition. */
+  readonly id: number;
+  readonly mutant: Mutant;
+  /** The tests that may still kill the mutant. */
+  untried: readonly UnchangedRun[];
+  isKilled: boolean;
+}
+
+/** For how many milliseconds of tests a mutant that may be harmless is tried, before the next one gets its turn. */
+const TURN_MS = 50;
+
 /** A mutant fails a test in which it evaluates so many more conditions than the unchanged code. */
 const ENDLESS = { factor: 10, extra: 5_000 } as const;
 
@@ -48,36 +64,45 @@ const ENDLESS = { factor: 10, extra: 5_000 } as const;
  * Yields each mutant once it has been tried. A process can call this once, and only before it has imported any of
  * the sources.
  *
- * @param maxMsFor After how many milliseconds of passed tests a mutant counts as a survivor. By default, all tests of
- *   its scope have to pass.
+ * @param harmlessIn How many mutants of a function may survive. The search in that function ends once no more are left,
+ *   because a harmless mutant would pass every test that it affects.
  */
 export async function* runMutants(
   scopes: readonly MutationScope[],
-  maxMsFor: (mutant: Mutant) => number = () => Number.POSITIVE_INFINITY,
+  harmlessIn: (place: Place) => number = () => 0,
 ): AsyncGenerator<TriedMutant> {
   const conditions = instrumentOnLoad(scopes);
   const filesOf = new Map(scopes.map((scope) => [scope, findTestFiles(scope)]));
   const baseline = await runUnchanged(await loadTests(unique([...filesOf.values()].flat())));
   // A mutant may abandon a promise that fails later. Only a failed test counts.
   process.on('unhandledRejection', () => undefined);
-  for (const [id, condition] of conditions.entries()) {
-    const own = baseline.filter(({ test }) => filesOf.get(condition.scope)?.includes(test.file ?? ''));
-    const place = `${condition.file}#${condition.within}`;
-    // The inverted condition comes last, because the killer of either constant nearly always kills it too.
-    for (const mutation of condition.mutations.toReversed()) {
-      const mutant = { ...condition, mutation };
-      const killer = await findKiller(
-        likeliestKillers(own, id, mutation, place),
-        id,
-        mutation,
-        maxMsFor(mutant),
-      );
-      killer?.killedIn.add(place);
-      yield { ...mutant, isKilled: killer !== undefined };
-    }
+  for (const entries of Map.groupBy(conditions.entries(), ([, condition]) => keyOf(condition)).values()) {
+    const trials = entries.flatMap(([id, condition]): Trial[] => {
+      const untried = baseline.filter(({ test }) => filesOf.get(condition.scope)?.includes(test.file ?? ''));
+      // The inverted condition comes last, because the killer of either constant nearly always kills it too.
+      return condition.mutations
+        .toReversed()
+        .map((mutation) => ({ id, mutant: { ...condition, mutation }, untried, isKilled: false }));
+    });
+    await tryFunction(trials, trials[0] ? harmlessIn(trials[0].mutant) : 0);
+    yield* trials.map(({ mutant, isKilled }) => ({ ...mutant, isKilled }));
   }
   // A test that cannot be repeated would have passed for the killer of every mutant.
   await runUnchanged(baseline.filter(({ killedIn }) => killedIn.size > 0).map(({ test }) => test));
+}
+
+export function keyOf({ file, within }: Place): string {
+  return `${file}#${within}`;
+}
+
+/** Tries the mutants of one function in turns, until at most `harmless` of them are left, or no test is. */
+async function tryFunction(trials: readonly Trial[], harmless: number): Promise<void> {
+  const turnMs = harmless === 0 ? Number.POSITIVE_INFINITY : TURN_MS;
+  let survivors = trials;
+  do {
+    for (const trial of survivors) await seekKiller(trial, turnMs);
+    survivors = survivors.filter(({ isKilled }) => !isKilled);
+  } while (survivors.length > harmless && survivors.some(({ untried }) => untried.length > 0));
 }
 
 /** Returns the conditions of all sources. A condition's position is its ID. */
@@ -172,15 +197,24 @@ function likeliestKillers(runs: readonly UnchangedRun[], id: number, mutation: M
   return [...likely, ...others];
 }
 
-async function findKiller(runs: readonly UnchangedRun[], id: number, mutation: Mutation, maxMs: number) {
+/** Runs a mutant's likeliest killers, until one kills it or they have taken `maxMs`. */
+async function seekKiller(trial: Trial, maxMs: number): Promise<void> {
+  const { id, mutant } = trial;
+  const runs = likeliestKillers(trial.untried, id, mutant.mutation, keyOf(mutant));
   let spentMs = 0;
+  let triedCount = 0;
   for (const each of runs) {
     if (spentMs >= maxMs) break;
-    spentMs += each.milliseconds;
-    if (await kills(each, id, mutation)) return each;
+    if (await kills(each, id, mutant.mutation)) {
+      each.killedIn.add(keyOf(mutant));
+      trial.isKilled = true;
+      break;
+    }
     each.misses += 1;
+    spentMs += each.milliseconds;
+    triedCount += 1;
   }
-  return undefined;
+  trial.untried = runs.slice(triedCount);
 }
 
 async function kills({ test, seen }: UnchangedRun, id: number, mutation: Mutation): Promise<boolean> {

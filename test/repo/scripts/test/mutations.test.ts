@@ -25,18 +25,28 @@ describe('compareSurvivors', () => {
   const survivor = { file: 'a.ts', line: 3, within: 'f', text: 'a', mutation: 'true' } as const;
   for (const [title, survivors, problems] of [
     ['accepts a listed survivor', [survivor], []],
+    ['accepts a listed survivor whose condition has another text', [{ ...survivor, text: 'renamed' }], []],
     [
-      'reports a second survivor with the same text',
+      'reports all survivors of a function that has more than are listed',
       [survivor, { ...survivor, line: 4 }],
-      ['SURVIVED a.ts:4 f: a -> true'],
+      ['SURVIVED a.ts#f: 2 survived, 1 listed', '  a.ts:3 a -> true', '  a.ts:4 a -> true'],
     ],
-    ['reports an entry without a survivor', [], ['STALE a.ts f: a -> true']],
+    [
+      'reports a survivor in another function, and the entry without a survivor',
+      [{ ...survivor, within: 'g' }],
+      ['SURVIVED a.ts#g: 1 survived, 0 listed', '  a.ts:3 a -> true', 'STALE a.ts#f: 0 survived, 1 listed'],
+    ],
   ] as const)
     it(title, () =>
-      expect(
-        compareSurvivors(survivors, [{ file: 'a.ts', mutants: ['f: a -> true'], reason: '' }]),
-      ).to.deep.equal(problems),
+      expect(compareSurvivors(survivors, [{ file: 'a.ts', counts: { f: 1 }, reason: '' }])).to.deep.equal(
+        problems,
+      ),
     );
+
+  it('adds up the entries of one function', () => {
+    const entry = { file: 'a.ts', counts: { f: 1 }, reason: '' };
+    expect(compareSurvivors([survivor, survivor], [entry, entry])).to.deep.equal([]);
+  });
 });
 
 describe('runMutants', () => {
@@ -46,7 +56,8 @@ describe('runMutants', () => {
     return total;
   }`;
   const PROGRAM = `import { runMutants } from '${import.meta.resolve('../../../../scripts/test/mutations/run-mutants.ts')}';
-    for await (const { text, mutation, isKilled } of runMutants([{ sources: ['count.mts'], tests: ['*.test.mjs'] }]))
+    const scope = { sources: ['count.mts'], tests: ['*.test.mjs'] };
+    for await (const { text, mutation, isKilled } of runMutants([scope], () => Number(process.argv[1])))
       if (!isKilled) console.log(text, '->', mutation);`;
   let cwd: string;
   before(() => {
@@ -55,12 +66,13 @@ describe('runMutants', () => {
   });
   after(() => rmSync(cwd, { recursive: true }));
 
-  function mutate(assertion: string) {
+  function mutate(assertion: string, { harmless = 0, earlierTests = '' } = {}) {
     const test = `import assert from 'node:assert'; import { count } from './count.mts';
       let runs = 0;
+      ${earlierTests}
       it('counts', async () => assert(${assertion}));`;
     writeFileSync(join(cwd, 'count.test.mjs'), test);
-    return spawnSync(process.execPath, ['--input-type=module', '--eval', PROGRAM], {
+    return spawnSync(process.execPath, ['--input-type=module', '--eval', PROGRAM, String(harmless)], {
       cwd,
       encoding: 'utf8',
       timeout: 100_000,
@@ -75,6 +87,15 @@ describe('runMutants', () => {
   it('does not take the work after a cache miss for an endless loop', () => {
     const refill = 'Array.from({ length: 100 }, () => count(99))';
     const { stdout } = mutate(`(runs++ === 0 || ${refill}) && count(3) === 3`);
+    expect(stdout).to.equal('limit < 100 -> true\n');
+  });
+
+  it('goes on after the first turn while a function has more survivors than are harmless @extended', () => {
+    // Each test takes a whole turn. The earlier ones are quicker, so they come first, and they notice no wrong result.
+    const compute = (ms: number) =>
+      `((start) => { while (process.threadCpuUsage(start).user < ${ms * 1_000}); })(process.threadCpuUsage())`;
+    const earlierTests = `for (const title of ['a', 'b']) describe(title, () => it('calls', () => { ${compute(50)}; count(3); }));`;
+    const { stdout } = mutate(`(${compute(100)}, count(3) === 3)`, { harmless: 1, earlierTests });
     expect(stdout).to.equal('limit < 100 -> true\n');
   });
 
