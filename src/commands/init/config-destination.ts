@@ -37,7 +37,7 @@ export async function openConfigFile(
   strategy: ChosenStrategy,
 ): Promise<Destination> {
   await rejectPackageConfig(file);
-  const existing = await readOwnFile(file, cluster, { flag: '--config-file', caIn });
+  const existing = await readOwnFile(file, cluster, { flag: '--config-file', connectionIn });
   const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + SETTINGS_NOTE);
   const stored = existing && (await accessIn(existing.document, file));
   const set = (key: string, value: unknown) =>
@@ -123,9 +123,11 @@ async function saveCa(configFile: string, ca: string): Promise<string> {
   return file;
 }
 
-async function caIn(settings: unknown): Promise<string | undefined> {
-  const caFile = textOf(fieldsOf(settings).ca_file);
-  return caFile ? await readOptionalFile(caFile) : undefined;
+async function connectionIn(content: unknown) {
+  const { ca_file: caFile, proxmox_node: nodes } = fieldsOf(content);
+  const path = textOf(caFile);
+  const endpoints = [nodes].flat().flatMap((node) => textOf(node) ?? []);
+  return { endpoints, ca: path ? await readOptionalFile(path) : undefined };
 }
 
 async function accessIn(document: Document, file: string): Promise<ClusterAccess> {
@@ -136,14 +138,14 @@ async function accessIn(document: Document, file: string): Promise<ClusterAccess
     throw invalidInput(
       `${file} no longer has token_id and token_secret: choose another file with --config-file.`,
     );
-  const ca = await caIn(settings);
+  const { ca, endpoints } = await connectionIn(settings);
   const isCaLost = Boolean(textOf(settings.ca_file)) && ca === undefined;
   return {
     tokenId,
     tokenSecret,
     // If the CA file is missing, return no endpoints. That makes init discover the endpoints and the CA
     // again.
-    endpoints: isCaLost ? [] : [settings.proxmox_node].flat().flatMap((node) => textOf(node) ?? []),
+    endpoints: isCaLost ? [] : endpoints,
     ca: ca?.trim(),
   };
 }

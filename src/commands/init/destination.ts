@@ -1,10 +1,10 @@
 import { present } from '../../lib/text/listing.ts';
 import {
   isIdentityOf,
-  type KnownCluster,
   keyIn,
   keyOfAuthority,
   nameIn,
+  type ProbedIdentity,
   parseAuthority,
 } from '../../proxmox/access/identity.ts';
 
@@ -24,25 +24,41 @@ export interface ClusterAccess {
   readonly ca: string | undefined;
 }
 
-export interface ClusterName extends KnownCluster {
+export interface ClusterName extends Omit<ProbedIdentity, 'identityProven'> {
   readonly name: string;
+  /** The endpoints of the command line. Empty if init has logged in through pvesh, without `--endpoint`. */
+  readonly givenEndpoints: readonly string[];
+}
+
+/** What an earlier set-up connects to today, as far as it says so. */
+export interface KnownConnection {
+  readonly ca?: string | undefined;
+  readonly endpoints?: readonly string[] | undefined;
+  /** The PveCluster's `status.identity`. */
+  readonly identity?: string | undefined;
 }
 
 /**
- * Whether init created a file or an object for the cluster, now or when it was a single node.
- * @param recorded The identity that init has recorded there.
- * @param known What the set-up connects to today. Its key outranks the recorded one, which a new CA outdates.
+ * Whether init created a file or an object for the cluster, now or when it was a single node. The present connection
+ * outranks the recorded identity, which a new CA outdates.
  */
 export function isCreatedFor(
   recorded: string | undefined,
   cluster: ClusterName,
-  known: { readonly ca?: string | undefined; readonly identity?: string | undefined },
+  known: KnownConnection,
 ): boolean {
   if (recorded === undefined) return false;
+  const name = nameIn(recorded);
   const storedKeys = keysOfProxmoxCas(known.ca ?? '');
   const keys = storedKeys.length > 0 ? storedKeys : present([keyIn(known.identity ?? '')]);
-  const identities = keys.length > 0 ? keys.map((key) => `${nameIn(recorded)}/${key}`) : [recorded];
-  return identities.some((identity) => isIdentityOf(identity, cluster));
+  if (keys.length > 0) return keys.some((key) => isIdentityOf(`${name}/${key}`, cluster));
+  // A set-up with ACME or custom certificates stores no cluster's CA, so its endpoints tell two clusters apart.
+  const { givenEndpoints, caFingerprint } = cluster;
+  if (givenEndpoints.some((endpoint) => known.endpoints?.includes(endpoint)))
+    return isIdentityOf(name, cluster);
+  const isElsewhere = givenEndpoints.length > 0 && Boolean(known.endpoints?.length);
+  const isConclusive = keyIn(recorded) !== undefined || recorded === `${name}/${caFingerprint}`;
+  return isIdentityOf(recorded, cluster) && (isConclusive || !isElsewhere);
 }
 
 /** Returns the keys of a bundle's cluster CAs. A company's CA is left out, because it may serve many clusters. */

@@ -11,7 +11,7 @@ import { SETTINGS_YAML } from '../balance/config-file.ts';
 import { userFile } from '../files/config-directory.ts';
 import { INIT_HEADER } from '../files/init-files.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
-import { type ClusterName, isCreatedFor } from './destination.ts';
+import { type ClusterName, isCreatedFor, type KnownConnection } from './destination.ts';
 
 /**
  * Returns the path of a file in the user's configuration directory.
@@ -47,8 +47,7 @@ interface OwnFileFormat {
   readonly flag: string;
   /** What follows the identity in the header. */
   readonly suffix?: string;
-  /** Returns the CA certificates that the file's content stores. */
-  caIn(content: unknown): Promise<string | undefined> | string | undefined;
+  connectionIn(content: unknown): Promise<KnownConnection> | KnownConnection;
 }
 
 /**
@@ -59,7 +58,7 @@ interface OwnFileFormat {
 export async function readOwnFile(
   file: string,
   cluster: ClusterName,
-  { flag, suffix = '', caIn }: OwnFileFormat,
+  { flag, suffix = '', connectionIn }: OwnFileFormat,
 ): Promise<{ readonly document: Document; readonly wasSingleNode: boolean } | undefined> {
   const text = await readOptionalFile(file);
   if (text === undefined) return undefined;
@@ -75,7 +74,7 @@ export async function readOwnFile(
   );
   // Do not print the parser's errors, because they quote the file, which contains a secret.
   if (!document) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
-  if (!isCreatedFor(recorded, cluster, { ca: await caIn(document.toJS()) })) throw foreignFile;
+  if (!isCreatedFor(recorded, cluster, await connectionIn(document.toJS()))) throw foreignFile;
   return { document, wasSingleNode: nameIn(recorded) !== cluster.name };
 }
 

@@ -46,7 +46,8 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
   const session = await logIn(options, io);
   try {
     const { nodes, ...cluster } = await readCluster(session.reader);
-    const destination = await open(cluster);
+    const givenEndpoints = present([session.https?.endpoint, ...(options.endpoints ?? [])]);
+    const destination = await open({ ...cluster, givenEndpoints });
     const context = { ...session, options, io, destination };
     const { changes, undo, replaced, ...token } = await planCredentials(context);
     const planned = { ...token, ...(await chooseEndpoints(context, nodes)) };
@@ -78,8 +79,7 @@ async function readCluster(reader: BoundReader) {
       `The cluster ${name} has no quorum: bring its nodes back (see \`pvecm status\`), and run the command again.`,
     );
   }
-  const { identity, formerIdentities } = await readIdentity(reader, corosync, []);
-  return { name, identity, formerIdentities, nodes };
+  return { ...(await readIdentity(reader, corosync, [])), name, nodes };
 }
 
 async function planCredentials(

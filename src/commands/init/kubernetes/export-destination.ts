@@ -4,7 +4,13 @@ import type { CommandIo } from '../../command.ts';
 import type { ClusterName, Destination } from '../destination.ts';
 import { defaultFile, fileHeader, readOwnFile, writePrivateFile } from '../private-file.ts';
 import { printSection } from '../progress.ts';
-import { accessInSecret, caInSecret, type ManifestOptions, manifestsFor, requireValid } from './manifests.ts';
+import {
+  accessInSecret,
+  connectionInSecret,
+  type ManifestOptions,
+  manifestsFor,
+  requireValid,
+} from './manifests.ts';
 
 interface ExportOptions extends ManifestOptions {
   readonly secretFile: string | undefined;
@@ -25,7 +31,11 @@ export async function openExport(
     options.secretFile ??
     defaultFile(io.env, `${namespace}.${encodeURIComponent(manifests.secretName)}.yaml`, '--secret-file');
   const suffix = ` as ${namespace}/${manifests.secretName}`;
-  const existing = await readOwnFile(file, cluster, { flag: '--secret-file', suffix, caIn: caInSecret });
+  const existing = await readOwnFile(file, cluster, {
+    flag: '--secret-file',
+    suffix,
+    connectionIn: connectionInSecret,
+  });
   return {
     name: file,
     stored: existing && accessInSecret(existing.document.toJS()),

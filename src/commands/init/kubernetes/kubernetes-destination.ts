@@ -21,7 +21,7 @@ import { type ClusterAccess, type ClusterName, type Destination, isCreatedFor } 
 import { printSection, report } from '../progress.ts';
 import { type ChosenStrategy, warnOfKeptStrategy } from '../strategy.ts';
 import { handOver, leavePolicyToKubectl } from './hand-over.ts';
-import { accessInSecret, CREATED_FOR, caInSecret, manifestsFor, requireValid } from './manifests.ts';
+import { accessInSecret, CREATED_FOR, connectionInSecret, manifestsFor, requireValid } from './manifests.ts';
 import { type KubernetesTarget, orForbidden } from './preflight.ts';
 import { awaitsLoadHistory, waitForCluster, waitForPlan } from './readiness.ts';
 
@@ -68,7 +68,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   let secret = await read(SECRETS, secretName);
   const pveCluster = await read<StoredCluster>(PVE_CLUSTERS, name);
   const policy = await read<StoredPolicy>(BALANCE_POLICIES, name);
-  const known = { ca: caInSecret(secret), identity: pveCluster?.status?.identity };
+  const known = { ...connectionInSecret(secret), identity: pveCluster?.status?.identity };
   const foreign = [secret, pveCluster, policy].find(
     (each) => each && !isCreatedFor(markOf(each), cluster, known),
   );

@@ -84,16 +84,12 @@ export function accessInSecret(secret: unknown): ClusterAccess {
     throw invalidInput(
       'The Secret that init created no longer holds a token: delete the Secret to get a new one.',
     );
-  return {
-    tokenId,
-    tokenSecret,
-    endpoints: read('endpoints')?.match(/[^\s,]+/g) ?? [],
-    ca: caInSecret(secret),
-  };
+  return { tokenId, tokenSecret, ...connectionInSecret(secret) };
 }
 
-export function caInSecret(secret: unknown): string | undefined {
-  return valueInSecret(secret, 'ca.crt');
+export function connectionInSecret(secret: unknown): Pick<ClusterAccess, 'endpoints' | 'ca'> {
+  const endpoints = valueInSecret(secret, 'endpoints')?.match(/[^\s,]+/g) ?? [];
+  return { endpoints, ca: valueInSecret(secret, 'ca.crt') };
 }
 
 function valueInSecret(secret: unknown, key: string): string | undefined {

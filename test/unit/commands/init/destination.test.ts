@@ -8,7 +8,15 @@ const newCa = async () => (await createIdentity('lab', [], Date.now())).authorit
 const [OWN_CA, OTHER_CA] = [await newCa(), await newCa()];
 const COMPANY_CA = (await createAuthority()).certificate;
 const KEY = keyOfAuthority(parsePem(OWN_CA));
-const CLUSTER = { name: 'lab', identity: `lab/${KEY}`, formerIdentities: [`pve1/${KEY}`] };
+const HERE = { endpoints: ['https://b:8006', 'https://a:8006'] };
+const ELSEWHERE = { endpoints: ['https://b:8006'] };
+const CLUSTER = {
+  name: 'lab',
+  identity: `lab/${KEY}`,
+  formerIdentities: [`pve1/${KEY}`],
+  caFingerprint: 'B2:42',
+  givenEndpoints: ['https://a:8006'],
+};
 
 describe("init's destination", () => {
   for (const [situation, recorded, known, isOwn] of [
@@ -33,6 +41,12 @@ describe("init's destination", () => {
       false,
     ],
     ["records a single node's fingerprint, and stores the present CA", 'pve1/A1:31', { ca: OWN_CA }, true],
+    ['records another key, but stores the endpoint of the login', 'lab/key:bb', HERE, true],
+    ['records another name, and stores the endpoint of the login', 'copy/key:bb', HERE, false],
+    ['records the identity, and stores other endpoints', CLUSTER.identity, ELSEWHERE, true],
+    ['records the present fingerprint, and stores other endpoints', 'lab/B2:42', ELSEWHERE, true],
+    ['records another fingerprint, and stores the endpoint of the login', 'lab/A1:31', HERE, true],
+    ['records another fingerprint, and stores other endpoints', 'lab/A1:31', ELSEWHERE, false],
   ] as const) {
     it(`is ${isOwn ? '' : 'not '}the cluster's if it ${situation}`, () => {
       expect(isCreatedFor(recorded, CLUSTER, known)).to.equal(isOwn);
