@@ -159,7 +159,7 @@ function storesOnly({ run }: BalanceOptions): boolean {
 /** Stores the cluster's present identity, as each write of the record does. */
 async function confirmCluster(record: RunRecord, io: CommandIo): Promise<ExitCode> {
   await record.store((status) => status);
-  io.stdout.write('The state file now belongs to this cluster. Run your command again.\n');
+  io.stdout.write('The state file belongs to this cluster. Run your command again.\n');
   return 0;
 }
 

@@ -29,8 +29,8 @@ export function fateOfRecords(
     'ClusterChanged',
     `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Correct the endpoints if they are wrong. ` +
       `If it is the same cluster, with a new CA, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
-      `If it is another cluster, run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`. ` +
-      'That discards the history and the harmed guests, and lets your policies and maintenances act on the other cluster.',
+      `If it is another cluster, delete any NodeMaintenance, and run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`. ` +
+      'That discards the history and the harmed guests, and lets your policies act on the other cluster.',
   );
 }
 
