@@ -349,8 +349,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await press('Stop everything');
     await confirm();
     await sees('Stop everything: done');
-    for (const tab of context.pages())
-      await sees(/^(All work in lab is stopped|lab is balanced, and its policy is stopped)/, tab);
+    for (const tab of context.pages()) await sees(/^All work in lab is stopped/, tab);
   });
 
   it('reports that the command has ended, and accepts its new address in the old tab', async () => {
