@@ -31,7 +31,9 @@ export interface LiveLabs {
 export function liveLabs(): LiveLabs {
   const simulators = runningSimulators();
   let folder = '';
+  let labCount = 0;
   beforeEach(() => {
+    labCount = 0;
     folder = mkdtempSync(join(tmpdir(), 'cslb-live-'));
   });
   afterEach(() => rmSync(folder, { recursive: true, maxRetries: 10 }));
@@ -50,7 +52,11 @@ export function liveLabs(): LiveLabs {
     async start(changes, options) {
       const simulator = await simulators.start(changes, options);
       await simulators.clock.advance(60_000);
-      return openLiveLab(simulator, folder, simulators.clock);
+      const lab = openLiveLab(simulator, folder, simulators.clock);
+      labCount += 1;
+      // A test's clusters have one name and different CAs, so they cannot share a state.
+      const env = { ...lab.env, XDG_STATE_HOME: join(folder, `state-${labCount}`) };
+      return labCount === 1 ? lab : { ...lab, env };
     },
   };
 }
