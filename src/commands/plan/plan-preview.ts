@@ -22,9 +22,10 @@ import { unavailableTargetsFor } from '../../policy/evaluation/awaited-targets.t
 import { oftenOffQuery, oftenOffTargets } from '../../policy/evaluation/often-off-targets.ts';
 import { type PolicyRequest, planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
+import { dataProblem } from '../../policy/status/data-problem.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/status/placement-messages.ts';
-import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
+import { describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import type { Examinations, LoadedCluster } from '../connection/loaded-cluster.ts';
 import { withOwnContainers } from '../maintenance/own-guest.ts';

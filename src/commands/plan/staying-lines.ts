@@ -65,11 +65,10 @@ function groupLines(staying: readonly Staying[], { isVerbose }: TableView): read
   const groups = [...Map.groupBy(staying, ({ reason }) => reason)].sort(
     ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),
   );
-  const width = String(groups[0]?.[1].length).length;
   return groups.flatMap(([reason, guests]) => {
     const named = guests.map(({ vmid, name }) => `${printable(name, 20)} (${vmid})`.trim());
     const text = describeAlike(named, reason, isVerbose ? named.length : MAX_NAMED_GUESTS);
-    return wrapWithPrefix(`  ${String(guests.length).padStart(width)}  `, printable(text));
+    return wrapWithPrefix('   - ', printable(text));
   });
 }
 

@@ -56,7 +56,7 @@ export function planLines(migrations: readonly MigrationView[], view: TableView)
   return explainedLines(migrations, view, {
     after: [MEMORY, hasStarted && { title: 'STATE', cell: ({ state }) => state }],
     remark: ({ type, memory, state }) =>
-      type === 'lxc' && state === 'Waiting' && wasRunning({ memory }) ? 'It restarts.' : undefined,
+      type === 'lxc' && state === 'Waiting' && wasRunning({ memory }) ? 'The container restarts.' : undefined,
   });
 }
 
@@ -107,7 +107,7 @@ export function explainedLines<T extends Listed>(
 
 function companionsOf({ companions = [] }: Listed): string | undefined {
   const named = companions.map((guest) => `${GUEST.cell(guest)} ${NAME.cell(guest)}`);
-  return named.length === 0 ? undefined : `HA moves ${abbreviateList(named)} along.`;
+  return named.length === 0 ? undefined : `HA also moves ${abbreviateList(named)}.`;
 }
 
 /**

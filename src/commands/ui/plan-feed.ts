@@ -6,16 +6,12 @@ import { logIfUnexpected } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';
+import { dataProblem } from '../../policy/status/data-problem.ts';
 import { drainedCondition } from '../../policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../policy/status/load-series.ts';
 import { nodeFailoverStatus } from '../../policy/status/node-loss-condition.ts';
 import { planStatusFields } from '../../policy/status/plan-status.ts';
-import {
-  dataProblem,
-  evaluatedConditions,
-  SHOWN_SEPARATELY,
-  summarize,
-} from '../../policy/status/policy-conditions.ts';
+import { evaluatedConditions, SHOWN_SEPARATELY, summarize } from '../../policy/status/policy-conditions.ts';
 import { viewLoadSeries } from '../../presentation/charts/view-load-series.ts';
 import type { ClusterView, FailoverView, NodeView } from '../../presentation/cluster-view.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';

@@ -14,17 +14,13 @@ import { describeMovedBack, guestsLeftAlone } from '../../migrations/record/move
 import { describePossiblyHarmed } from '../../migrations/watch/harm-messages.ts';
 import type { PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
+import { dataProblem } from '../status/data-problem.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { evaluationSummary, evaluationWarnings, planRemarks } from '../status/evaluation-texts.ts';
 import { describeExchanges } from '../status/exchange-notes.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import { describeUnmatched, describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
-import {
-  awaitsCpuHistory,
-  dataProblem,
-  evaluatedConditions,
-  summarize,
-} from '../status/policy-conditions.ts';
+import { awaitsCpuHistory, evaluatedConditions, summarize } from '../status/policy-conditions.ts';
 import { predatesSpec, strayApproval } from './approval.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';

@@ -3,7 +3,6 @@ import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/ba
 import type { Reason } from '../../api/reasons.ts';
 import { describeWait, untilEvent, type Wait } from '../../api/wait.ts';
 import { describeIdleness, describeShortage } from '../../balancing/load/load-messages.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
 import { announcedImbalance, describeForecast } from '../../balancing/model/forecast.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
@@ -18,6 +17,7 @@ import { describeMovedGuest } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeNothingStarted } from '../../migrations/run/run.ts';
 import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activity.ts';
+import type { DataProblem } from './data-problem.ts';
 import { describeImpasse, undecidedWait } from './empty-plan.ts';
 import {
   describeOtherWarnings,
@@ -32,32 +32,6 @@ import { balancedStatus } from './plan-status.ts';
 
 /** The condition types of a policy in addition to `Ready`, `Reconciling` and `Stalled`. */
 export const POLICY_CONDITION_TYPES = ['Balanced', 'DataComplete'] as const;
-
-interface DataProblem {
-  readonly reason: 'DataIncomplete' | 'StaleData';
-  readonly message: string;
-}
-
-const MAX_GAPS = 5;
-
-/** Describes the nodes and guests whose data is missing or stale. Returns undefined if there are none. */
-export function dataProblem(cluster: Cluster): DataProblem | undefined {
-  const nodes = cluster.nodes.flatMap((node) =>
-    node.availability === 'Unknown'
-      ? [{ doubt: node.statsProblem, text: `Node ${node.name} is left out of the plan: ${node.detail}` }]
-      : [],
-  );
-  const guests = cluster.unreadable.map(
-    ({ vmid, detail }) => `Guest ${vmid} is left out of the plan: ${detail}`,
-  );
-  const gaps = [...nodes.map(({ text }) => text), ...guests];
-  if (gaps.length === 0) return undefined;
-  const isStale = guests.length === 0 && nodes.every(({ doubt }) => doubt === 'Stale');
-  return {
-    reason: isStale ? 'StaleData' : 'DataIncomplete',
-    message: `${gaps.slice(0, MAX_GAPS).join('. ')}.${gaps.length > MAX_GAPS ? ` The plan leaves out ${gaps.length - MAX_GAPS} more.` : ''}`,
-  };
-}
 
 type ReadyCondition = Exclude<ConditionUpdate, { readonly status: 'Absent' }>;
 

@@ -42,7 +42,7 @@ export function History({ entries, reboots, droppedCount, cluster, source }: His
         <small>
           {countOf(entries.length, 'migration')}
           {reboots.length > 0 && `, ${countOf(reboots.length, 'reboot')}`}
-          {failed > 0 && `, ${failed} did not succeed`}
+          {failed > 0 && `, of which ${failed} did not succeed`}
         </small>
       </h2>
       <FirstItems items={items} most={5}>

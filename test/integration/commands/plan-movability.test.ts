@@ -39,7 +39,7 @@ describe('what can move, according to cslb plan', () => {
     const stdout = await planOf(HOME_LAB, '--verbose');
     expect(stdout.replaceAll(/\s+/g, ' '))
       .to.match(
-        /^None of 3 running guests can move\. 2 dns \(101\): it is a container [^.]*\. The same goes for proxy \(102\)\./,
+        /^None of 3 running guests can move\. - dns \(101\): it is a container [^.]*\. The same goes for proxy \(102\)\./,
       )
       .and.match(
         / To let 3 guests move, set `migration.containers: Restart` \(.*?\) and `migration.localDisks: true` \(.*?\)\. /,

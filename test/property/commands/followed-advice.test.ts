@@ -58,8 +58,7 @@ const countMovable = (plan: string) => numberIn(plan, /(\d+) of \d+ running gues
 
 /** Returns the rows that name guests, each with its count and its VMIDs. */
 function rowsOf(text: string) {
-  return [...text.matchAll(/^ {2}(\d) {2}(.*(?:\n {5}.*)*)/gm)].map(([, count, row = '']) => ({
-    count: Number(count),
+  return [...text.matchAll(/^ {3}- (.*(?:\n {5}.*)*)/gm)].map(([, row = '']) => ({
     vmids: [...row.matchAll(/\((\d{3})\)/g)].map(([, vmid]) => Number(vmid)),
     text: oneLine(row),
   }));
@@ -103,7 +102,6 @@ describe('the first plan of a random small cluster', function () {
         bound.flatMap(({ vmids }) => vmids),
         first,
       ).to.have.length(guests.length - countMovable(first));
-      for (const { count, vmids } of rowsOf(first)) expect(vmids, first).to.have.length(count);
       const named = rowsOf(first).flatMap(({ vmids }) => vmids);
       expect(named, first).to.deep.equal([...new Set(named)]);
       expect(first).to.not.include('×');

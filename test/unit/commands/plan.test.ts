@@ -42,9 +42,9 @@ qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: After the earlier
 Planned with Cslb. The fullest target, pve02, will use 42.0% of its memory.
 
 Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
-  7  ct-103 (103): it is a container and would have to restart. The same goes
+   - ct-103 (103): it is a container and would have to restart. The same goes
      for ct-105 (105), ct-106 (106) and 4 more.
-  1  vm-107 (107): excluded by VMID
+   - vm-107 (107): excluded by VMID
 To let more guests move, set \`containers: Restart\` (each move restarts the container) under
 \`spec.migration\` in ${folder.path}/policy.yaml. Containers on local disks
 also need \`localDisks: true\`.

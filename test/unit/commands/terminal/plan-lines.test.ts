@@ -39,7 +39,7 @@ describe('the table of a plan', () => {
   });
 
   it('says that a running container restarts, but not a stopped one', () => {
-    expect(linesOf({ type: 'lxc' })[1]).to.match(/Evens out the load\. It restarts\.$/);
+    expect(linesOf({ type: 'lxc' })[1]).to.match(/Evens out the load\. The container restarts\.$/);
     expect(linesOf({ type: 'lxc', memory: '0' })[1]).to.match(/Evens out the load\.$/);
   });
 
