@@ -5,7 +5,7 @@ proxmox:
   events: [{at: 0s, harm: {effect: power-off, when: arrival, after: 3m, vmid: 101}}]
 policies: {lab: {interval: 30s, stabilization: {guestCooldown: 0s}}}
 steps:
-  - wait: {within: 10m, message: 'Guest 101 .* may have done that itself'}
+  - wait: {within: 10m, message: 'Guest 101 .* may not be the cause'}
   - pve: {demand: {vmid: 102, cpu: 4, memory: 8Gi}}
   - wait: {within: 5m, conditions: {Ready: True Watching, Stalled: Absent}}
   - operator: stop

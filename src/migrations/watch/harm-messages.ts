@@ -201,9 +201,9 @@ function repairAdvice({ vmid, type, state, node, source, target }: HarmedGuest, 
 type HarmOutlook = 'GoesOn' | 'Pauses' | 'Omitted';
 
 const OUTLOOKS: Readonly<Record<HarmOutlook, string>> = {
-  GoesOn: 'It may have done that itself, so balancing goes on, with one guest first.',
-  Pauses: 'It may have done that itself. Balancing pauses while the other migrated guests are watched.',
-  Omitted: 'It may have done that itself.',
+  GoesOn: 'The migration may not be the cause, so balancing goes on, but tries one guest first.',
+  Pauses: 'The migration may not be the cause. Balancing pauses while the other migrated guests are checked.',
+  Omitted: 'The migration may not be the cause.',
 };
 
 /** Says what has happened to a guest that may have done it itself. */

@@ -202,7 +202,7 @@ describe('the advice of cslb', () => {
     const cslb = await setUp({ ...skewed((vmid) => vm(vmid, 'pve1', 4)), nodes: hosts }, INIT_SETTINGS);
     const advice = await cslb('plan');
     expect(advice)
-      .to.match(/ 4 \S+ \(101\).*: .*vendor/)
+      .to.match(/None of 4 running guests can move\. - \S+ \(101\): [^.]*vendor.* and 1 more\./)
       .and.not.include('networks');
     follow(advice);
     expect(await cslb('plan')).to.match(PLANS_MOVES);

@@ -31,7 +31,7 @@ describe('what can move, according to cslb plan', () => {
     const guests: Guests = [{ ...large, vmid: 100, type: 'qemu', name: 'docker', node: 'pve1', disks }];
     const stdout = await planOf(guests, '--strategy', 'Optimize');
     expect(stdout).to.include(
-      'None of 1 running guest can move.\n  1  docker (100): it has disks on local storage',
+      'None of 1 running guest can move.\n   - docker (100): it has disks on local storage',
     );
   });
 

@@ -28,7 +28,7 @@ describe('when a migrated guest powers itself off, cslb balance', () => {
       }
       expect(runs.map(({ code }) => code)).to.deep.equal(codes);
       expect(runs.find(({ code }) => code === 1)?.stderr)
-        .to.contain('may have done that itself')
+        .to.contain('may not be the cause')
         .and.contain('`qm start 101` on pve3');
     });
   }
@@ -40,7 +40,7 @@ describe('when a migrated guest powers itself off, cslb balance', () => {
     await lab.advance(900_000);
     const { code, stderr } = await run(lab, [...ARGS, '--no-wait']);
     expect(code).to.equal(1);
-    expect(stderr).to.contain('may have done that itself');
+    expect(stderr).to.contain('may not be the cause');
     expect((await run(lab, [...ARGS, '--no-wait'])).code).to.equal(0);
   });
 });

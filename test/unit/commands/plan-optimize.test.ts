@@ -75,7 +75,7 @@ describe('cslb plan', () => {
       snapshot = { responses };
       const { stdout } = await optimized('100%', { drainNodes: ['pve01'] });
       expect(stdout.replaceAll(/\s+/g, ' ')).to.contain(
-        `HA moves qemu/${companion.vmid} ${other.name} along`,
+        `HA also moves qemu/${companion.vmid} ${other.name}.`,
       );
       const json = JSON.parse(
         (await optimized('100%', { drainNodes: ['pve01'] }, '--output', 'json')).stdout,

@@ -312,7 +312,7 @@ describe('kubectl cslb', () => {
 
     expect(stdout).to.include('Plan 1-31fe5a8bf287 for lab awaits approval (made 3m ago).');
     expect(stdout).to.match(
-      /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. HA\n +moves qemu\/105 db-log along\.\n/,
+      /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. HA\n +also moves qemu\/105 db-log\.\n/,
     );
     expect(stdout).to.include('kubectl cslb approve lab --namespace proxmox').and.to.include('--plan 1-31fe');
     expect(stdout).to.include('  Guest 110 (Locked): It is locked');

@@ -39,8 +39,8 @@ describe('the table of a plan', () => {
   });
 
   it('says that a running container restarts, but not a stopped one', () => {
-    expect(linesOf({ type: 'lxc' })[1]).to.match(/Evens out the load\. The container restarts\.$/);
-    expect(linesOf({ type: 'lxc', memory: '0' })[1]).to.match(/Evens out the load\.$/);
+    expect(linesOf({ type: 'lxc' }).join(' ')).to.match(/Evens out the load\. The container +restarts\.$/);
+    expect(linesOf({ type: 'lxc', memory: '0' }).join(' ')).to.match(/Evens out the load\.$/);
   });
 
   it("shows the whole reason of an older operator's plan, once", () => {
