@@ -63,8 +63,8 @@ export async function readIdentity(
   return {
     identity: `${name}/${key}`,
     identityProven: [...presented].every((certificate) => isSignedBy(authority, certificate)),
-    // A single node goes by its own name, and `pvecm create` keeps its CA.
-    formerIdentities: nodes.map((node) => `${node.name}/${key}`),
+    // A single node goes by its own name, and `pvecm create` keeps its CA. Proxmox lists the nodes in any order.
+    formerIdentities: nodes.map((node) => `${node.name}/${key}`).toSorted(),
     caFingerprint: authority.fingerprint256,
   };
 }

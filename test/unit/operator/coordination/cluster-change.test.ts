@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { OTHER_CLUSTER } from '../../../../src/api/resource.ts';
 import { fateOfRecords, rejectForeignWork } from '../../../../src/operator/coordination/cluster-change.ts';
-import { storedCluster } from '../../../support/policies/stored-cluster.ts';
 import { policyWith } from '../../../support/policies/cluster-states.ts';
+import { storedCluster } from '../../../support/policies/stored-cluster.ts';
 
 const PROBED = { identity: 'lab/key:bb' };
 const CHANGE = 'lab/key:aa,lab/key:bb';

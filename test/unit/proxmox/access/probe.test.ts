@@ -72,6 +72,12 @@ describe('probe', () => {
     ]).to.deep.equal([false, true, false]);
   });
 
+  it('has the same result for any order of the nodes, so that it wakes no policy', async () => {
+    const reversed = await run({ '/cluster/status': fixtureData('9.1/GET_cluster_status').toReversed() });
+
+    expect(reversed).to.deep.equal(await run());
+  });
+
   it('of a degraded cluster', async () => {
     const found = await run({ '/cluster/status': fixtureData('degraded-9.1/GET_cluster_status_no_quorum') });
 
