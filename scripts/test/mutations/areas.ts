@@ -292,6 +292,19 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     sources: ['src/maintenance/state/tried-kernels.ts'],
     tests: ['test/unit/maintenance/tried-kernels.test.ts'],
   },
+  identity: {
+    sources: [
+      'src/proxmox/access/identity.ts#isIdentityOf',
+      'src/proxmox/access/identity.ts#withConfirmedChange',
+      'src/operator/coordination/cluster-change.ts',
+      'src/commands/init/destination.ts',
+    ],
+    tests: [
+      'test/unit/proxmox/access/identity.test.ts',
+      'test/unit/operator/coordination/cluster-change.test.ts',
+      'test/unit/commands/init/destination.test.ts',
+    ],
+  },
   'daily-limit': {
     sources: ['src/balancing/stages/daily-limit.ts', 'src/migrations/record/daily-migrations.ts'],
     tests: [
