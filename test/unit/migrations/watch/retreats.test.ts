@@ -63,6 +63,7 @@ describe('the next step of a retreat', () => {
       lookAt(HOURS_3 + 1, FAILED_START),
       undefined,
     ],
+    ['a retreat whose container has left its target', inStage('Due', { node: 'pve3' }), DOWN, undefined],
     ['a retreat that has ended', inStage('Ended'), DOWN, undefined],
     ['a container whose harm is accepted', inStage('Due', { acceptedTime: timeAt(60) }), DOWN, undefined],
     ['a container that is back', backIn('Arrived'), lookAt(100, STOPPED, { suspectFor: 0 }), 'Start'],

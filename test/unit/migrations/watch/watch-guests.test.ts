@@ -63,6 +63,9 @@ const unreadableAt = (seconds: number) => ({ answers: { seconds, reading: UNREAC
 const CONFIRMED = { ...stoppedAt(60), last: { suspectSince: msAt(40) } };
 const WATCHED = { watchedGuests: [watched()] };
 const HARMED = { harmedGuests: [harmed()] };
+const onSource = (state: string) => ({
+  harmedGuests: [harmed({ type: 'lxc', node: 'pve1', detail: 'no bridge', retreat: 'Ended', state })],
+});
 
 describe('watchGuests after a failed migration', () => {
   it('remembers a doubt about the target only while that node does not respond', async () => {
@@ -122,6 +125,8 @@ describe('watchGuests', () => {
       {},
       ['possiblyHarmed 101'],
     ],
+    ['announces a container once it runs elsewhere', onSource('Stopped'), { answers: {} }, ['harmed 101']],
+    ['does not announce that container again', onSource('Restarted'), { answers: {} }, []],
     ['announces a recovery', HARMED, { answers: {} }, ['recovered 101']],
     ['skips a guest that is migrating again', WATCHED, { context: { isMigrating: () => true } }, []],
     ['skips a guest that is not due', WATCHED, { last: { ...CONFIRMED.last, nextLookAt: 1 } }, []],

@@ -2,7 +2,13 @@ import { expect } from 'chai';
 import { afterLook, type JudgedLook } from '../../../../src/migrations/watch/judge-look.ts';
 import { unrepairedStarts } from '../../../../src/migrations/watch/node-trust.ts';
 import { openHarm } from '../../../../src/migrations/watch/watch-record.ts';
-import { causeOf, harmStateOf, mayRetreat } from '../../../../src/migrations/watch/watch-state.ts';
+import {
+  causeOf,
+  harmStateOf,
+  isAfterRetreat,
+  mayRetreat,
+  tasksCountFrom,
+} from '../../../../src/migrations/watch/watch-state.ts';
 import { harmed, incident, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
 
 const ELSEWHERE = { state: 'Restarted', detail: 'no bridge', node: 'pve1' };
@@ -27,7 +33,26 @@ describe('the cause of a watch', () => {
   });
 });
 
+describe("the time from which a guest's tasks count", () => {
+  for (const [situation, changes, seconds] of [
+    ['allows for the clock of its source after an arrival', {}, -150],
+    ['is the start of a migration that has failed', { node: 'pve1' }, -30],
+    ['is the stored time after a reboot', { migration: undefined }, -30],
+    [
+      'allows for the clock of a rebooted node that it has left',
+      { migration: undefined, node: 'pve3' },
+      -150,
+    ],
+  ] as const)
+    it(situation, () => expect(tasksCountFrom(watched(changes))).to.equal(msAt(seconds)));
+});
+
 describe('the state of a harmed guest', () => {
+  it('awaits a start only once the container is back on its source', () => {
+    const guests = ['Due', 'Arrived', 'Starting', 'Ended'].map((retreat) => harmed({ retreat }));
+    expect(guests.map(isAfterRetreat)).to.deep.equal([false, true, true, false]);
+  });
+
   for (const [situation, changes, state, stopsWork] of [
     ['is stopped', {}, 'Harmed', true],
     ['has crashed, and runs elsewhere', { ...ELSEWHERE, detail: undefined }, 'Harmed', true],
@@ -61,6 +86,10 @@ describe('the entry of a guest that runs elsewhere', () => {
   it('stops all work again only if the guest goes down within ten minutes', () => {
     expect(statesAfter(600, 'Stopped')).to.deep.equal(['Harmed']);
     expect(statesAfter(601, 'Stopped')).to.deep.equal(['RunsElsewhere']);
+  });
+
+  it('begins whenever the owner starts a guest that was down on another node', () => {
+    expect(statesAfter(3_600, 'Restarted', { state: 'Stopped' })).to.deep.equal(['RunsElsewhere']);
   });
 
   it('ends a day after the harm, or after a later move', () => {

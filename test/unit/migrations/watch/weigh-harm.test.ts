@@ -175,3 +175,21 @@ describe('withHarm for a guest on its source', () => {
       ),
     );
 });
+
+describe('withHarm for a guest that does not start', () => {
+  for (const [situation, changes, detail, failedStart] of [
+    ['a container on its target', { type: 'lxc' }, 'no bridge', true],
+    ['a container that has only stopped', { type: 'lxc' }, undefined, undefined],
+    [
+      'a container that has left its target',
+      { type: 'lxc', node: 'pve3', disturbed: true },
+      'no bridge',
+      undefined,
+    ],
+    ['a VM on its target', {}, 'no bridge', undefined],
+  ] as const)
+    it(`notes ${failedStart ? 'a' : 'no'} failed start of the target for ${situation}`, () => {
+      const { incidents } = found(changes, { harm: { state: 'Stopped', detail } });
+      expect(incidents?.map((each) => each.failedStart)).to.deep.equal([failedStart]);
+    });
+});
