@@ -229,7 +229,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/judge-look.ts',
-    counts: { retreatStep: 1 },
+    counts: { retreatStep: 1, afterLook: 1 },
     reason: NARROWS,
   },
   {

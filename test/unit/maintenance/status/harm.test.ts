@@ -6,7 +6,7 @@ import type { MaintenanceContext } from '../../../../src/maintenance/state/maint
 import { whyHarmed, whyNotFinished, whyNotProven } from '../../../../src/maintenance/status/harm.ts';
 import type { WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
 import { lookContext } from '../../../support/policies/look-context.ts';
-import { inventoryAt, watched } from '../../../support/policies/watch-entries.ts';
+import { harmed, inventoryAt, watched } from '../../../support/policies/watch-entries.ts';
 
 const TIME = '2026-01-01T00:00:00Z';
 const HARMED: HarmedGuest = {
@@ -114,4 +114,32 @@ describe('whyHarmed', () => {
       expect(wait).to.include({ reason: 'GuestHarmed', stalled: true });
       expect(wait && describeWait(wait)).to.equal(message);
     });
+});
+
+describe('a guest that did not start, and runs elsewhere', () => {
+  const guest = harmed({ state: 'Restarted', detail: 'no bridge', node: 'pve1' });
+  const OWN = { history: [{ id: 'm1' }] };
+
+  function waitOf(status: object, harmedGuests = [guest]) {
+    const guestWatch = createRunWatch({ lists: () => ({ harmedGuests }), store: async () => undefined }, []);
+    const host = { terms: { retryCommand: 'retry' } };
+    return whyHarmed({
+      migrations: { guestWatch },
+      record: { status },
+      host,
+    } as unknown as MaintenanceContext);
+  }
+
+  it('stalls the maintenance that has migrated it, which names the retry', () => {
+    expect(waitOf(OWN)?.cause).to.contain('This maintenance waits meanwhile.');
+    expect(waitOf(OWN)?.advice).to.contain('After the repair, run');
+  });
+
+  it('stalls no other maintenance', () => expect(waitOf({ history: [{ id: 'm2' }] })).to.equal(undefined));
+
+  it('holds up no return, unlike a guest that is down', () => {
+    const status = { ...OWN, nodes: [{ name: 'pve2', state: 'Returning' }] };
+    expect(waitOf(status)).to.equal(undefined);
+    expect(waitOf(status, [HARMED])?.cause).to.contain('No migration or reboot starts meanwhile.');
+  });
 });

@@ -127,6 +127,22 @@ describe('a node that has failed to start a container', () => {
     expect(reasonOf(withRepairedStart(RECORD, { vmid: 101, node: 'pve2' }))).to.equal(undefined);
   });
 
+  it('is the only node that accepts no guests, until it has booted again', () => {
+    const { nodes } = withHarmfulNodes(inventoryAt(60, { pve2: 600, pve3: 86_400 }), RECORD).cluster;
+    expect(nodes.map(({ noGuestsReason }) => noGuestsReason)).to.deep.equal([undefined, undefined]);
+  });
+
+  it('is treated like a node on which a VM did not start after a reboot', () =>
+    expect(reasonOf({ harmedGuests: [ELSEWHERE] })).to.contain('because VM 101 did not start there'));
+
+  for (const [type, state, advice] of [
+    ['lxc', 'Stopped', 'start that guest'],
+    ['lxc', 'Restarted', 'start or stop that guest'],
+    ['qemu', 'Stopped', 'start or stop that guest'],
+  ] as const)
+    it(`advises to ${advice} for the type ${type} in the state ${state}`, () =>
+      expect(reasonOf({ harmedGuests: [harmed({ type, state })] })).to.contain(`to end that, ${advice},`));
+
   it('is cleared by a retry, which keeps only the guests listed that still need a repair', () => {
     const record = withRetriedNodes({
       ...RECORD,
