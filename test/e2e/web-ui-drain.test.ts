@@ -263,7 +263,7 @@ describe('the web UI in a real browser, beside the operator,', function () {
     await sees('7 guests');
     expect(await search(vmid))
       .to.include(`(${vmid}) on ${source}`)
-      .and.match(/retry them at once with: kubectl annotate .*retry-nodes/);
+      .and.match(/allow new attempts with: kubectl annotate .*retry-nodes/);
     for (const summary of await page.locator('.past li > details > summary').all()) await summary.click();
     expect(await page.locator('.past').innerText())
       .to.include(`guest ${vmid} was already back on ${source}`)
