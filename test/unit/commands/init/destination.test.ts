@@ -52,4 +52,8 @@ describe("init's destination", () => {
       expect(isCreatedFor(recorded, CLUSTER, known)).to.equal(isOwn);
     });
   }
+
+  it('goes by the name if it records another fingerprint, and init has logged in without an endpoint', () => {
+    expect(isCreatedFor('lab/A1:31', { ...CLUSTER, givenEndpoints: [] }, ELSEWHERE)).to.equal(true);
+  });
 });
