@@ -1,4 +1,5 @@
 import { isListed } from '../balancing/model/cluster.ts';
+import { ifNodeResponds } from '../lib/local-error.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from './migration-context.ts';
 
@@ -15,4 +16,16 @@ export async function readIsDeleted(
 ): Promise<boolean> {
   if (isListed(cluster, vmid)) return false;
   return isVisible ?? (quorate && (await proxmox.seesAllGuests(signal)));
+}
+
+/** Returns those of the VMIDs whose guests are known to be deleted. It asks Proxmox only if a guest is missing. */
+export async function readDeletedVmids(
+  context: Pick<MigrationContext, 'proxmox' | 'signal'>,
+  inventory: Inventory,
+  vmids: readonly number[],
+): Promise<readonly number[]> {
+  const missingVmids = vmids.filter((vmid) => !isListed(inventory.cluster, vmid));
+  const [first] = missingVmids;
+  const areDeleted = first !== undefined && (await ifNodeResponds(readIsDeleted(context, inventory, first)));
+  return areDeleted ? missingVmids : [];
 }

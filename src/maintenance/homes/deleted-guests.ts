@@ -1,5 +1,5 @@
 import { ifNodeResponds } from '../../lib/local-error.ts';
-import { readIsDeleted } from '../../migrations/deleted-guest.ts';
+import { readDeletedVmids } from '../../migrations/deleted-guest.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -14,8 +14,10 @@ export async function forgetDeletedGuests(context: MaintenanceContext, inventory
   const { record } = context;
   const vmids = [...homesOf(record.status).keys()];
   if (!inventory.quorate || vmids.length === 0) return;
-  const deletedVmids = [...(await findReplaced(context, vmids, inventory))];
-  for (const vmid of vmids) if (await readIsDeleted(context, inventory, vmid)) deletedVmids.push(vmid);
+  const deletedVmids = [
+    ...(await findReplaced(context, vmids, inventory)),
+    ...(await readDeletedVmids(context, inventory, vmids)),
+  ];
   if (deletedVmids.length > 0)
     await record.store(
       updateHomes((homes) => filterHomes(homes, ({ vmid }) => !deletedVmids.includes(vmid))),

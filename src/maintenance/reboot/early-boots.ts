@@ -5,6 +5,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import { readDeletedVmids } from '../../migrations/deleted-guest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { UnseenBoot } from '../../proxmox/nodes/shutdowns.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
@@ -95,15 +96,17 @@ async function readLeftDown(
 }
 
 /**
- * Brings `status.interrupted` and its condition up to date. It costs no request.
+ * Brings `status.interrupted` and its condition up to date. It asks Proxmox only if a listed guest is missing.
  *
  * @param found The VMIDs of further guests that are down.
  */
 export async function reportInterruptedGuests(
-  { record, announce }: MaintenanceContext,
-  { cluster, quorate }: Inventory,
+  context: MaintenanceContext,
+  inventory: Inventory,
   found: readonly number[] = [],
 ): Promise<void> {
+  const { record, announce } = context;
+  const { cluster, quorate } = inventory;
   const { interrupted: known = [], conditions } = record.status;
   const isReported = findCondition(conditions, 'GuestsInterrupted') !== undefined;
   // A drain uses the same condition for the guests that it could not start.
@@ -120,7 +123,10 @@ export async function reportInterruptedGuests(
     guests: downGuests.filter((guest) => !isStale(guest)),
   });
   const message = ['A boot outside this maintenance has stopped guests.', ...descriptions].join(' ');
-  const unreadVmids = known.filter((vmid) => !listedGuests.some((guest) => guest.vmid === vmid));
+  const deletedVmids = await readDeletedVmids(context, inventory, known);
+  const unreadVmids = known.filter(
+    (vmid) => !deletedVmids.includes(vmid) && !listedGuests.some((guest) => guest.vmid === vmid),
+  );
   const vmids = unique([...downGuests.map(({ vmid }) => vmid), ...unreadVmids]);
   const interrupted = vmids.slice(0, MAINTENANCE_LIMITS.interrupted);
   const condition: ConditionUpdate =

@@ -6,8 +6,7 @@ import type {
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
-import { ifNodeResponds } from '../../lib/local-error.ts';
-import { readIsDeleted } from '../../migrations/deleted-guest.ts';
+import { readDeletedVmids } from '../../migrations/deleted-guest.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -84,7 +83,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
     spec,
     inventory,
     others,
-    await readDeletedDisplaced(context, inventory),
+    await readDeletedVmids(context, inventory, record.status.displaced?.map(({ vmid }) => vmid) ?? []),
   );
   const before = mergeHardToMigrate(withDisplacedGuests, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
@@ -123,18 +122,6 @@ function withoutGuestBackoffs({ record: { status }, runner }: EvaluationContext)
     runner.kind === 'Operator' || halfwayGuests.some((each) => each.vmid === vmid);
   const keptCooldowns = cooldowns?.filter(({ vmid, failures }) => failures === 0 || !endsBackoff(vmid));
   return { ...status, ...(keptCooldowns && { cooldowns: keptCooldowns }) };
-}
-
-/** Returns the VMIDs of the displaced guests that are known to be deleted. It asks Proxmox only if one is missing. */
-async function readDeletedDisplaced(
-  context: EvaluationContext,
-  inventory: Inventory,
-): Promise<readonly number[]> {
-  const vmids = unlistedEntries(context.record.status.displaced ?? [], inventory.cluster).map(
-    ({ vmid }) => vmid,
-  );
-  const [first] = vmids;
-  return first !== undefined && (await ifNodeResponds(readIsDeleted(context, inventory, first))) ? vmids : [];
 }
 
 /** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */

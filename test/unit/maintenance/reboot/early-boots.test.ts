@@ -45,6 +45,7 @@ describe('a guest that stays down after a boot before the turn of its node', () 
   it('is named again after it was hidden from the token for a while', async () => {
     const world = await rebootBeforeTurn('KernelOutdated');
     const downGuest = world.proxmox.guests.get(BOUND) ?? expect.fail('The guest is missing.');
+    world.proxmox.hidesGuests = true;
     world.proxmox.removeGuest(BOUND);
     await world.run(HOUR);
     world.proxmox.addGuest(BOUND, downGuest.node, downGuest);

@@ -70,6 +70,7 @@ function open(situation: Situation = {}) {
       if (situation.isUnreachable) throw new OperatorError('NodeUnreachable', 'No answer.');
       return { bootTime: NOW - uptimeMinutes * 60_000, shutdowns: [] };
     },
+    seesAllGuests: async () => true,
     readInterruptedGuests: async () => interrupted,
     readRestarts: async () => new Map([[100, { kind: situation.restart }]]),
     startingWithNode: async (guests: readonly Guest[]) =>
