@@ -14,21 +14,22 @@ export const BLOCK_REASONS = {
   Template: 'It is a template.',
   NotRunning: 'It is not running normally, for example because it is paused.',
   Locked: 'It is locked, for example by a backup or a snapshot.',
-  BusyWithTask: 'It has a running task, or a backup job runs on its node or is about to start.',
+  BusyWithTask: 'It has a running task, or a backup is running or due on its node.',
   CoolingDown: 'It has recently started, migrated or failed to migrate, and waits for its cooldown.',
   Settling: 'It has just migrated or started, so its statistics are stale.',
-  KubernetesNode: 'It is a Kubernetes Node, and it or another control-plane Node is cordoned or not Ready.',
+  KubernetesNode: 'It is a Kubernetes Node, and a Node of its cluster is cordoned or not Ready.',
   NodeUnavailable: 'Its node is offline or in maintenance, or could not be read.',
   RefusedByProxmox: "Proxmox's own check refuses to migrate it.",
   NotExamined: 'Its configuration has not been checked yet, or could not be read.',
 
   // High availability
-  HaHeld: "Proxmox HA manages it, but is disarmed or unsure of a node's state.",
+  HaHeld: "It is an HA guest, and HA is not ready: HA is disarmed, or unsure of a node's state.",
   HaRebalancing: 'HA balances this guest itself (`ha-auto-rebalance`).',
   HaUnclear: 'Its HA state or rules could not be read.',
   HaState: 'HA is starting, stopping or moving it, or reports an error for it.',
   MovesWithOthers: 'An HA affinity rule ties it to other guests, which cannot all move with it.',
-  OthersFollow: 'If it left, HA rules would move another guest onto its node.',
+  OthersFollow:
+    'An HA rule keeps another guest away from it, and HA would move that guest onto its node if it left.',
   HaNodeAffinity: 'An HA rule or group forbids every target node, or would move it back.',
   HaResourceAffinity: 'Every target node has a guest that an HA rule keeps it away from.',
 
@@ -37,17 +38,17 @@ export const BLOCK_REASONS = {
   PinnedElsewhere: 'A required Pin rule forbids every target node.',
   KeptApart: 'A required AntiAffinity rule forbids every target node.',
   BreaksPreferredRule: 'Moving it would break a preferred placement rule.',
-  JoinsControlPlane: 'It is a control-plane VM, and moving it would put too many of them on one node.',
-  RuleUncertain: 'Its required placement rules cannot be checked, because another guest could not be read.',
+  JoinsControlPlane: 'Moving it would put too many Kubernetes control-plane VMs on one node.',
+  RuleUncertain:
+    'Its required rules depend on a guest that could not be read, which the condition `DataComplete` names.',
   LessEven: 'Moving it would break a required Spread rule.',
-  InNoDomain: 'A required rule needs a target node in `placement.domains`, and there is none.',
-  FurtherApart:
-    'A required Affinity rule ties it to other guests, and no target node has them.',
+  InNoDomain: 'A required rule allows only nodes in `placement.domains`, and no target node is listed there.',
+  FurtherApart: 'A required Affinity rule ties it to other guests, and no target node has them.',
 
   // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses passthrough devices of its node.',
   TiedToNode:
-    'Something ties it to its node, such as a backup job, a snippet or Terraform. `cslb plan` says which.',
+    'It depends on its node, for example through a backup job, a snippet or Terraform. The standalone `cslb plan` names the dependency.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
   StorageDisabled: 'One of its disks, perhaps an unused one, is on a disabled or deleted storage.',
   FixedDisk: "It has a local disk that cannot be copied, such as a linked clone or another VMID's volume.",
@@ -59,15 +60,17 @@ export const BLOCK_REASONS = {
   QemuTooOld: 'QEMU on every target node is too old for its machine version.',
   TooFewCpus: 'It has more vCPUs than any target node has CPUs.',
   TooLittleMemory: 'It has more configured memory than any target node has.',
-  HardwareMissing: 'No target node has the pinned CPUs, NUMA nodes or hugepages that it needs.',
+  HardwareMissing: 'No target node is known to have the pinned CPUs, NUMA nodes or hugepages that it needs.',
   NetworkMissing: 'Every target node lacks a bridge, VNet, VLAN or MTU that it needs.',
   TargetNotAllowed: "Proxmox's own migration check rejects every target node.",
-  TargetUnavailable: 'No target node accepts guests at the moment.',
+  TargetUnavailable:
+    'Every target node is closed to guests for now, for example after a boot or a failed migration.',
   Overcommitted: 'Moving it would overcommit every target node (see `placement.overcommit`).',
   NoRoom: 'No target node has enough free memory below `relieveAbove`.',
-  HardToMigrate: 'An earlier migration of it went badly, so balancing leaves it alone for a while.',
-  MovedBack: 'Another user keeps moving it back, so it moves only for a drain.',
-  LeftLately: 'It would only return to a node that it left less than a day ago.',
+  HardToMigrate:
+    'An earlier migration did not converge, paused it for too long or may have harmed it, so balancing leaves it alone for 30 days.',
+  MovedBack: 'Another Proxmox user keeps undoing migrations, so only a drain moves this guest.',
+  LeftLately: 'It left the only suitable target less than a day ago, and guests do not return so soon.',
   StorageFull: 'No target node has space for its local disks.',
   NoGain: 'Moving it would not improve the balance.',
 } as const;

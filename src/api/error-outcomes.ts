@@ -60,7 +60,7 @@ const REASONS = {
   InvalidInput: 'InvalidSpec',
 } as const satisfies Readonly<Record<ErrorCode, Reason>>;
 
-const TRIED_AGAIN: WayOut = { until: untilEvent('This is tried again until it succeeds.') };
+const TRIED_AGAIN: WayOut = { until: untilEvent('The work resumes by itself once this clears.') };
 
 /** The way out of each failed reconcile. With `InError`, every such error's own message names the remedy. */
 const WAYS_OUT: Readonly<Record<(typeof REASONS)[ErrorCode], WayOut | 'InError'>> = {

@@ -57,9 +57,9 @@ export function createPolicyAnnouncer(
     planned(plan, planId) {
       const migrations = plan.migrations.map((each) => {
         const vmids = movedGuests(each).map(({ vmid }) => vmid);
-        return `${vmids.join('+')} ${each.source} → ${each.target}`;
+        return `guest ${vmids.join('+')} (${each.source} → ${each.target})`;
       });
-      const text = `Plan ${planId}, imbalance ${describeImbalanceChange(plan)}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`;
+      const text = `Plan ${planId} migrates ${abbreviateList(migrations, 10)}. Imbalance: ${describeImbalanceChange(plan)}. ${memoryOutlookOf(plan)}`;
       emit(
         'Normal',
         'Planned',
@@ -85,7 +85,7 @@ export function createPolicyAnnouncer(
       if (warning !== undefined) emit('Warning', 'LongDowntime', 'Migrate', warning);
     },
     notConverging(entry) {
-      const text = `${describeEntry(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and doubles that pause until the migration can finish. It is not aborted.`;
+      const text = `${describeEntry(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and raises the allowed downtime until the migration can finish. The operator lets it run.`;
       emit('Warning', 'MigrationNotConverging', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration does not converge');
     },
@@ -134,7 +134,7 @@ export function createPolicyAnnouncer(
 export function describeEntry(entry: MigrationEntry | HistoryEntry): string {
   const { source, target, companions = [] } = entry;
   const companionNote =
-    companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
+    companions.length === 0 ? '' : ` (with ${abbreviateList(companions.map(({ vmid }) => `guest ${vmid}`))})`;
   return `${describeMovedGuest(entry)}${companionNote} ${source} → ${target}`;
 }
 

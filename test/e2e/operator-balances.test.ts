@@ -194,7 +194,7 @@ describe('the operator balances a cluster and', () => {
       (found: string[]) => found.some((text) => text.includes(' Balanced ')),
     );
     const [first = ''] = events.filter((text: string) => text.includes(' Planned '));
-    expect(first).to.include('101 pve1 → pve3, 201 pve2 → pve4');
+    expect(first).to.include('guest 101 (pve1 → pve3), guest 201 (pve2 → pve4)');
     expect(events).to.include('PveCluster/lab Ready Proxmox VE 9.1.2, 6 of 6 nodes online.');
     for (const beginning of [
       "BalancePolicy/lab MigrationSucceeded qemu/101 'guest-101' pve1 → pve3: Migrated. Downtime: TIME. Reason: pve1 is busier than the rest. Load score: ",

@@ -66,7 +66,7 @@ describe('the web UI, in a real browser,', () => {
     await headline(page, 'lab is not balanced.');
     expect(page.url()).not.to.include('secret');
     await page
-      .getByText('Planned with Cslb. The fullest target, pve02, will use 44.8% of its memory.')
+      .getByText('Strategy: Cslb. The fullest target, pve02, will use 44.8% of its memory.')
       .waitFor();
     expect(await page.getByRole('row').count()).to.be.above(3);
     expect(await page.getByRole('button', { name: /^(?!pve)/ }).count()).to.equal(0);

@@ -52,7 +52,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'the exclusion of all guests that would fit': {
     site: siteOf([[20, 4, 4, 4], [22], [22]], {}, { spec: { exclusions: { vmids: [101, 102, 103] } } }),
-    says: /^4 guests cannot leave pve1.*: excluded by VMID\. Change the exclusions/,
+    says: /^4 guests cannot leave pve1.*: excluded by VMID\. To allow the move, remove that exclusion/,
     follow: withSpec({}),
   },
   "HA's positive affinity of all guests of a node": {
@@ -146,7 +146,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'the exclusion of one small guest that would relieve a full node': {
     site: withField(ONE_FITS(), 'exclusions.vmids', [100]),
-    says: /^vm-100 \(100\) cannot leave pve1: excluded by VMID\. Change the exclusions/,
+    says: /^vm-100 \(100\) cannot leave pve1: excluded by VMID\. To allow the move, remove that exclusion/,
     follow: withSpec({}),
   },
   'the device of one small guest that would relieve a full node': {
@@ -247,7 +247,9 @@ describe('the cause that a stuck cluster is told', () => {
       { spec: { placement: { drainNodes: ['pve1'] } } },
     );
 
-    expect(await messageOf(site)).to.match(/\. Add memory to pve2.* Only the strategy Optimize repairs that/);
+    expect(await messageOf(site)).to.match(
+      /\. Add memory to pve2.* To repair that, use the strategy Optimize/,
+    );
   });
 
   it('is placement.failures if every migration would take the room that HA needs for a large VM', async () => {
@@ -265,7 +267,7 @@ describe('the cause that a stuck cluster is told', () => {
     const both = withField(site, 'exclusions.vmids', WITHOUT_ROOM);
 
     expect(await messageOf(both)).to.match(
-      /^\d guests cannot leave.*excluded by VMID\. Change the exclusions/,
+      /^\d guests cannot leave.*excluded by VMID\. To allow the move, remove that exclusion/,
     );
     expect(await messageOf(site)).to.include('Remove pve3 from the exclusions');
   });
@@ -352,7 +354,7 @@ describe('the cause that a stuck cluster is told', () => {
     const replication = ON_PVE1.map((guest) => ({ guest, target: 'pve2', error: 'no space' }));
 
     expect(await messageOf(siteOf(UNEVEN, LOCAL_CONTAINER, { more: { replication } }))).to.match(
-      /Repair the replication of vm-10\d \(10\d\) to pve2 first: `pvesr status` on pve1 shows why it fails\..*replicatedDisks: true/,
+      /The replication of vm-10\d \(10\d\) to pve2 is failing, so repair it first: `pvesr status` on pve1 shows the error\..*replicatedDisks: true/,
     );
   });
 
@@ -370,7 +372,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /Only the strategy Optimize repairs that\. Optimize finds no migration either\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
+      /To repair that, use the strategy Optimize\. A repair needs more than the strategy Optimize\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });
@@ -379,7 +381,7 @@ describe('the cause that a stuck cluster is told', () => {
     const site = siteOf([[[2, {}, 3]], [20]], {}, { spec: { strategy: 'Optimize' } });
 
     expect(await messageOf(site)).to.match(
-      /^Guest 200 'vm-200' alone uses [^']* To accept this[^']* Guest 100 /,
+      /^Guest 200 'vm-200' alone uses [^']* To accept the imbalance[^']* Guest 100 /,
     );
   });
 

@@ -64,7 +64,7 @@ describe('the message of a cluster in which nothing moves', () => {
       for (const command of ['plan', 'balance']) {
         expect((await runOnSite(site, labs.folder, [command])).stdout.replaceAll('\n', ' '))
           .to.include('Add memory to pve2')
-          .and.not.match(/raise the tolerance|To let|Change the exclusions/);
+          .and.not.match(/raise the tolerance|To let|To allow the move, remove that exclusion/);
       }
     });
   }
@@ -76,7 +76,11 @@ describe('the message of a cluster in which nothing moves', () => {
       { strategy: 'Optimize', relieveAbove: { memory: '20%' } },
       'raise relieveAbove.memory',
     ],
-    ['an exclusion of all VMs', { exclusions: { types: ['qemu'] } }, 'Change the exclusions'],
+    [
+      'an exclusion of all VMs',
+      { exclusions: { types: ['qemu'] } },
+      'To allow the move, remove that exclusion',
+    ],
     [
       'a Pin',
       {

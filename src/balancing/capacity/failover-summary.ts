@@ -115,10 +115,13 @@ function countOutcomes(verdicts: readonly LossVerdict[]): string {
   const why = Object.entries(reasons)
     .map(([reason, guests]) => `${guests?.length} ${reason}`)
     .join(', ');
+  const isUncertain = verdicts.some(({ answer, unplaced }) => answer === 'Unknown' && unplaced.length > 0);
+  // If guests without a place are the only problem, the sentence before has named them.
+  const isExplained = verdicts.every(({ waiting, problems }) => waiting.length === 0 && problems.length < 2);
   const fates = present([
-    HA.length > 0 && `HA restarts ${HA.length}`,
-    Admin.length > 0 && `you must start ${Admin.length} by hand`,
-    down > 0 && `${down} ${down === 1 ? 'stays' : 'stay'} down (${why})`,
+    HA.length > 0 && `HA would restart ${HA.length}`,
+    Admin.length > 0 && `${Admin.length} would need a manual start on another node`,
+    down > 0 && `${down} ${isUncertain ? 'might' : 'would'} stay down${isExplained ? '' : ` (${why})`}`,
   ]);
   return `${countOf(outcomes.size, 'guest')}, ${fates.join(', and ') || 'none is affected'}`;
 }

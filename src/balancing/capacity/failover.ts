@@ -211,11 +211,11 @@ function placementProblems(
     unplaced.some(({ obstacle }) => obstacle) ? 2 : 3,
   );
   if (answer === 'No') {
-    const message = `${guests} ${unplaced.length === 1 ? 'has' : 'have'} no place: ${names}`;
+    const message = `${guests} ${unplaced.length === 1 ? 'has' : 'have'} no place to restart: ${names}`;
     return [{ answer, cause: 'Placement', message, remedy: findRemedy(model, placement, isOver) }];
   }
   const remedy = unplaced.find(({ obstacle }) => obstacle)?.obstacle?.remedy;
-  const message = `no place was found for ${guests}, but there may be one: ${names}`;
+  const message = `${guests} may have no place to restart: ${names}`;
   return [{ answer, cause: remedy === undefined ? 'Search' : 'Data', message, remedy }];
 }
 

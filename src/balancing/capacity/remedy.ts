@@ -139,5 +139,5 @@ function withMoreMemory(
 /** Advises how much memory to free or add, given the bytes that each node lacks. */
 export function describeShortage(missing: readonly (readonly [node: string, bytes: number])[]): string {
   const amounts = missing.map(([node, bytes]) => `${Math.ceil(bytes / GIB)}Gi on ${node}`);
-  return `free or add ${abbreviateList(amounts, 3)}`;
+  return `free or add ${abbreviateList(amounts, 3, ' and ')}`;
 }

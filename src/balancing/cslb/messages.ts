@@ -23,7 +23,7 @@ export function explainMove(
     const whichGuest = hasCopies ? 'guest with the shortest disk copy' : 'lightest guest';
     return {
       purpose: `${from} is nearly out of memory.`,
-      evidence: `It uses ${formatPercent(fullNode.usedShare)}.`,
+      evidence: `That node uses ${formatPercent(fullNode.usedShare)} of its memory.`,
       reason: `${describeFullNodes([fullNode])}; this is its ${whichGuest} that is worth moving and fits, and ${to} the emptiest node that takes it`,
     };
   }
@@ -33,7 +33,7 @@ export function explainMove(
     const lack = `no ${resources.join(' and no ')} left`;
     return {
       purpose: `${from} is overloaded.`,
-      evidence: `It has ${lack}.`,
+      evidence: `That node has ${lack}.`,
       reason: `${from} is overloaded (${lack}); ${gainPhrase}`,
     };
   }

@@ -1,4 +1,5 @@
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../model/exclusions.ts';
 import { compareNames } from '../model/order.ts';
@@ -27,17 +28,13 @@ function findDomainProblems(
   const left = rules.some(({ acrossDomains }) => acrossDomains)
     ? names.filter((node) => domainsOf(node).length === 0 && !isExcludedNode(node, exclusions))
     : [];
+  const reason = `has no entry for ${abbreviateList(left)}, so rules with \`across: Domains\` cannot move guests there`;
   return [
     ...domains.flatMap(({ name, nodes }) =>
       listProblem(`domain '${name}'`, 'has nodes that the cluster does not have', missingNodes(nodes, names)),
     ),
     ...listProblem('domains', 'have nodes in common', shared),
-    ...listProblem(
-      'domains',
-      'lack these nodes, so a rule with `across: Domains` cannot use them',
-      left,
-      'NoGuests',
-    ),
+    ...(left.length > 0 ? [{ subject: 'domains', kind: 'NoGuests' as const, reason }] : []),
   ];
 }
 

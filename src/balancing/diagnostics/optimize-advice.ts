@@ -75,8 +75,12 @@ function describeRelief({ nodes, imbalance, evensOut }: Plan, count: string): st
   return `Optimize would take load off ${node}, which uses ${from}% of its ${RESOURCE_NAMES[resource]}, with ${count}${run}`;
 }
 
-function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
-  if (result.kind === 'Exhausted') return 'Optimize finds no migration either';
+function describeEmptyPlan(plan: Plan): string {
+  const { result, countsTowardsDailyLimit, cpuSpread, imbalance, unmet, cutShort } = plan;
+  if (result.kind === 'Exhausted')
+    return unmet.before > 0 && !cutShort
+      ? 'A repair needs more than the strategy Optimize'
+      : 'Optimize finds no migration either';
   if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {
     return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points`;

@@ -28,10 +28,13 @@ export function findViolations(
   });
   const left = placed.filter(({ node }) => isDrained(node, placement));
   if (left.length === 0) return broken;
-  return [...broken, { subject: 'drainNodes', reason: `still has guests (${describePlaces(left)})` }];
+  return [
+    ...broken,
+    { subject: 'drainNodes', reason: `has nodes that are not empty yet (${describePlaces(left)})` },
+  ];
 }
 
 function describePlaces(guests: readonly PlacedGuest[]): string {
   const places = guests.toSorted(byVmid).map(({ vmid, node }) => `${vmid} on ${node}`);
-  return abbreviateList(places, 3);
+  return `${places.length === 1 ? 'guest' : 'guests'} ${abbreviateList(places, 3)}`;
 }

@@ -6,8 +6,8 @@ import { overloadedNodes } from '../model/urgency.ts';
 export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', memory: 'memory' };
 
 /**
- * Describes full nodes: `pve1 uses 99.4% of its memory (relieveAbove is 90.0%)`, or `pve1 waits for memory
- * 14.0% of the time (memoryPressure is 10.0%)`.
+ * Describes full nodes: `pve1 uses 99.4% of its memory (relieveAbove limit: 90.0%)`, or `pve1 has a memory
+ * pressure stall of 14.0% (memoryPressure limit: 10.0%)`.
  */
 export function describeFullNodes(nodes: readonly FullNode[]): string {
   return abbreviateList(nodes.map(describeFullNode));
@@ -25,16 +25,16 @@ export function describeShortage(plan: Plan): string | undefined {
 function describeFullNode(node: FullNode): string {
   const { name, resource, usedShare, relieveAbove, pressure, isContended } = node;
   if (pressure !== undefined) {
-    return `${name} ${describePressure(resource, pressure.share)} (${resource}Pressure is ${formatPercent(pressure.limit)})`;
+    return `${name} ${describePressure(resource, pressure.share)} (${resource}Pressure limit: ${formatPercent(pressure.limit)})`;
   }
   const amount = `${formatPercent(usedShare)} of its ${RESOURCE_NAMES[resource]}`;
   if (isContended) return `${name} used ${amount} in the last five minutes`;
-  return `${name} uses ${amount} (relieveAbove is ${formatPercent(relieveAbove)})`;
+  return `${name} uses ${amount} (relieveAbove limit: ${formatPercent(relieveAbove)})`;
 }
 
 /** Describes a node's pressure, as a phrase that follows the node's name. */
 export function describePressure(resource: Resource, share: number): string {
-  return `waits for ${RESOURCE_NAMES[resource]} ${formatPercent(share)} of the time`;
+  return `has a ${RESOURCE_NAMES[resource]} pressure stall of ${formatPercent(share)}`;
 }
 
 /** Explains why an idle cluster is not balanced further. */

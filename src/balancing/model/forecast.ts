@@ -30,9 +30,9 @@ export function describeRemainingWork({ leavesWork, unreadInForecast = 0 }: Plan
 }
 
 /** Warns that a plan's predictions rest on an estimate of the CPU demand, if they do. */
-export function describeEstimate({ estimatedNodes, leavesWork }: Plan): string | undefined {
+export function describeEstimate({ estimatedNodes, leavesWork, forecast }: Plan): string | undefined {
   if (estimatedNodes === undefined) return undefined;
-  const outlook = leavesWork ? '' : ' Another plan may follow.';
+  const outlook = leavesWork || forecast?.migrations.length ? '' : ' Another plan may follow.';
   return `The predictions are estimates, because the CPUs of ${abbreviateList(estimatedNodes)} are saturated.${outlook}`;
 }
 

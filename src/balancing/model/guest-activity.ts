@@ -46,8 +46,8 @@ export function isUptimeSinceMigration(
 }
 
 export function describeDueBackup({ job, startTime, isInRound }: NonNullable<Guest['dueBackup']>): string {
-  const due = `backup job '${withoutBackticks(job)}' is due at ${formatTime(startTime)}`;
-  return isInRound ? `${due}, later than another node's job` : due;
+  const due = `backup job '${withoutBackticks(job)}', scheduled for ${formatTime(startTime)}, is pending`;
+  return isInRound ? `${due} after another node's job` : due;
 }
 
 /** Predicts the cluster once the backup jobs of several guests have ended. */

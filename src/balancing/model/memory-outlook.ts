@@ -21,8 +21,8 @@ export function describeMemoryOutlook(
   );
   const fullest = maxBy(targets, ({ usedShare = 0 }) => usedShare);
   return fullest === undefined
-    ? `Planned with ${strategy}.`
-    : `Planned with ${strategy}. The fullest target, ${fullest.name}, will use ${formatPercent(fullest.usedShare)} of its memory.`;
+    ? `Strategy: ${strategy}.`
+    : `Strategy: ${strategy}. The fullest target, ${fullest.name}, will use ${formatPercent(fullest.usedShare)} of its memory.`;
 }
 
 export function memoryOutlookOf({ strategy, migrations, nodes }: Plan): string {

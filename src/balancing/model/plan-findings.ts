@@ -108,7 +108,7 @@ function describeDominant(guests: readonly DominantGuest[]): readonly string[] {
     (guest) => `${describeNamedGuest(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
   );
   const also = others.length === 0 ? '' : ` The same goes for guest ${further.join(' and guest ')}.`;
-  return [`Guest ${describeNamedGuest(first)} alone uses ${used}, which is more than the tolerance.${also}`];
+  return [`Guest ${describeNamedGuest(first)} alone uses ${used}, which makes the load uneven.${also}`];
 }
 
 function describeNamedGuest({ vmid, name }: NamedGuest): string {

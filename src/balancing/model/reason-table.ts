@@ -71,7 +71,7 @@ export const GUEST_REASONS = reasonTable({
   Settling: reason(
     'Passing',
     'Momentary',
-    () => 'just migrated or started, and its statistics do not show it yet',
+    () => 'it has just migrated or started, so its statistics are stale',
   ),
   /** `why` is a phrase that follows the name of the Kubernetes node. */
   KubernetesNode: reason(
@@ -182,7 +182,7 @@ export const GUEST_REASONS = reasonTable({
       if (leftovers)
         return `${leftovers}, and local disks migrate only with migration.${isReplicated ? 'replicatedDisks' : 'localDisks'}: true`;
       return isReplicated
-        ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
+        ? 'it has replicated disks on local storage, so it moves only with migration.replicatedDisks: true'
         : `it has disks on local storage (${abbreviateList(unique(volumes.map(({ storage, volume }) => storage ?? volume)).sort())}), which are only copied with migration.localDisks: true`;
     },
   ),

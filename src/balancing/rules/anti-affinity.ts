@@ -29,7 +29,7 @@ export const antiAffinity: ApartBehavior = {
     Number((counts[target] ?? 0) > 0) - Number((counts[source] ?? 0) > 1),
   maxPerDomain: () => 1,
   allowsMove: (counts, _maxSkew, { target }) => (counts[target] ?? 0) === 0,
-  describeExcess: (place) => `keeps it apart from others ${place}`,
+  describeExcess: (place) => `does not allow two of its guests ${place}`,
 };
 
 function togetherAndApart({ vmids }: BoundRule, { groupOf }: ConflictContext): string | undefined {

@@ -30,7 +30,7 @@ export function repeatRounds(input: StageInput, next: NextStage): Plan {
     return firstRound;
   const index = indexCluster(cluster, settings);
   const planByUse: RoundPlanner = (moves, roundSettings) =>
-    asLaterRound(next({ cluster: predictDuringRun(moves, index), settings: roundSettings }), AFTER_EARLIER);
+    asLaterRound(next({ cluster: predictDuringRun(moves, index), settings: roundSettings }), LATER_STEP);
   const overloads = overloadedNodes(firstRound);
   const estimate = estimateDemand(cluster, settings, overloads);
   if (estimate === undefined) return joinRounds(firstRound, input, planByUse);
@@ -127,15 +127,15 @@ function settingsAfter(
   };
 }
 
-const AFTER_EARLIER = 'the earlier migrations';
-const BY_ESTIMATE = `${AFTER_EARLIER}, as far as can be estimated`;
+const LATER_STEP = 'this step of the plan';
+const BY_ESTIMATE = `${LATER_STEP} (estimated)`;
 
 /** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */
 function asLaterRound(round: Plan, premise: string): Plan {
   const migrations = round.migrations.map((migration) => ({
     ...migration,
-    ...(migration.purpose && { purpose: `After ${premise}, ${migration.purpose}` }),
-    reason: `after ${premise}, ${migration.reason}`,
+    ...(migration.purpose && { purpose: `At ${premise}, ${migration.purpose}` }),
+    reason: `at ${premise}, ${migration.reason}`,
   }));
   return { ...round, migrations };
 }

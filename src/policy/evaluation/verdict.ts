@@ -117,7 +117,8 @@ function describeWaitingPlan(
   // The wait of an approved or kept plan names its delay.
   const isDelayed = delay !== undefined && !approved && !isKept;
   return present([
-    isDelayed && `The plan cannot start yet: ${delay.reason}.`,
+    isDelayed &&
+      `The plan dates from an earlier evaluation, and is on hold: ${delay.reason}. Even if approved, it runs only once that changes.`,
     isDelayed && delay.advice,
     relief,
     describeEstimate(shownPlan),

@@ -4,7 +4,7 @@ import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 
 /** What ends each reason why a guest stays. The table in docs/reference/status.md is checked against this. */
 export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
-  Excluded: "Change the exclusions, or remove the guest's tag if that excludes it.",
+  Excluded: 'To allow the move, remove that exclusion.',
   NodeExcluded: 'Remove the node from the exclusions.',
   ContainerNeedsRestart: 'Set `migration.containers: Restart`.',
   LocalDisk: 'Set `migration.localDisks` or `replicatedDisks`, or use shared storage.',
@@ -14,7 +14,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   BusyWithTask: 'Wait until the task has ended.',
   CoolingDown: 'Wait, or shorten `stabilization.guestCooldown`.',
   Settling: 'Wait 25 seconds.',
-  KubernetesNode: 'Run `kubectl uncordon` for the Node, or repair it.',
+  KubernetesNode: 'Find that Node with `kubectl get nodes`. Repair it, or run `kubectl uncordon` for it.',
   NodeUnavailable: 'Check the node.',
   RefusedByProxmox:
     "Proxmox's migration dialog shows why. If it names a version, upgrade the target's packages.",
@@ -23,8 +23,9 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   HaRebalancing: "Turn off `ha-auto-rebalance` in the datacenter's options, or leave the balancing to HA.",
   HaUnclear: "Check HA's status and rules.",
   HaState: 'Check `ha-manager status`.',
-  MovesWithOthers: 'Use the strategy Optimize and let all those guests migrate, or change the HA rule.',
-  OthersFollow: "Change that guest's HA node affinity or negative resource affinity.",
+  MovesWithOthers:
+    'Change the HA rule, or use the strategy Optimize, which moves such guests together if each of them can move.',
+  OthersFollow: 'Change the HA rule that keeps them apart, or the node affinity of the other guest.',
   HaNodeAffinity: 'Change the HA rule.',
   HaResourceAffinity: 'Change the HA rule.',
   KeptTogether: 'Make the rule `Preferred`.',
@@ -32,16 +33,17 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   KeptApart: 'Make the rule `Preferred`.',
   RuleUncertain: 'Check the unreadable guest and its node.',
   LessEven: "Raise the rule's `maxSkew`.",
-  InNoDomain: 'Extend `placement.domains`.',
+  InNoDomain: 'Add the missing nodes to `placement.domains`.',
   FurtherApart: 'Make the rule `Preferred`.',
   BreaksPreferredRule: 'Change or remove that rule.',
   JoinsControlPlane:
-    'Add a node, or stop guests. If no node is short of CPU or memory, you can raise the tolerance instead.',
+    'Add a node, or stop guests to lower the load. If no node is short of CPU or memory, you can raise the tolerance to accept the imbalance.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
-  TiedToNode: 'Remove or ignore the tie.',
+  TiedToNode: 'Remove that dependency, or allow the move with `migration.ignoreTies`.',
   LocalImage: 'Remove that volume if the guest can do without it, or use shared storage.',
-  StorageDisabled: 'Enable the storage, or remove the disk. If the storage is dead, delete it first.',
+  StorageDisabled:
+    'Enable the storage, or remove the disk from the guest. If the storage is gone for good, delete the storage before you remove the disk.',
   FixedDisk: 'Move the disk to shared storage.',
   LocalSnapshot: 'Delete the snapshot, or use shared storage.',
   StorageUnavailable: 'Enable the storage on more nodes, or use shared storage.',
@@ -52,15 +54,16 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   TooFewCpus: 'Reduce its vCPUs.',
   TooLittleMemory: 'Reduce its memory.',
   HardwareMissing:
-    'Remove that setting from the VM. With 1 GiB pages, you can instead add a Pin rule for the nodes that have them.',
+    'Remove that requirement from the VM. If it needs 1 GiB hugepages and other nodes have them, name those nodes in a Pin rule.',
   NetworkMissing: 'Configure the nodes alike.',
   TargetNotAllowed: "Proxmox's migration dialog shows what to change.",
   TargetUnavailable: 'Wait, or bring another node into service.',
   Overcommitted: 'Shrink guests, or raise `placement.overcommit`.',
   NoRoom: 'Add memory, or stop guests.',
-  HardToMigrate: 'Wait, or clear the list of guests that are hard to migrate.',
-  MovedBack: "Stop that user's tool, and wait or clear the list of guests that were moved back.",
-  LeftLately: 'Wait until the guest may return.',
+  HardToMigrate: 'Wait, or fix the cause and clear `status.hardToMigrate`.',
+  MovedBack:
+    "Stop that user's tool from moving guests back. The wait ends after seven days, or when you clear `status.movedBack`.",
+  LeftLately: 'Wait until that day has passed.',
   StorageFull: "Free space on a target's storage.",
   NoGain: 'If no guest helps, you can raise the tolerance.',
 };

@@ -44,7 +44,11 @@ export async function findImpasse(
       : ' If that repeats, raise the tolerance above the imbalance.';
     return { remedy: `A policy searches again hourly, or after a change.${wayOut}`, isUntried: true };
   }
-  if (result.kind === 'Exhausted' && result.isDrainImpossible) return { remedy: 'Change drainNodes.' };
+  if (result.kind === 'Exhausted' && result.isDrainImpossible)
+    return {
+      cause: `The policy cannot finish its drain, because ${result.reason}.`,
+      remedy: 'Change drainNodes.',
+    };
   const deadline = clock.monotonic() + TRIALS_TIMEOUT_MS;
   const isOptimizeDone =
     optimize?.plan.result.kind === 'Balanced' && optimize.plan.cpuSpread !== 'NotWorthwhile';

@@ -95,5 +95,5 @@ function adviseOnReplication(migration: PlannedMigration, { guests }: Cluster): 
   const guest = guests.find((each) => each.vmid === vmid);
   const doubts = (guest && examined(guest)?.replicaDoubts) ?? [];
   if (!doubts.some((job) => job.kind === 'Failing' && job.target === target)) return undefined;
-  return `Repair the replication of ${guestLabel(migration)} to ${target} first: \`pvesr status\` on ${source} shows why it fails.`;
+  return `The replication of ${guestLabel(migration)} to ${target} is failing, so repair it first: \`pvesr status\` on ${source} shows the error.`;
 }

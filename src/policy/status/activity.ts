@@ -112,16 +112,16 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
       };
     case 'Watching':
       return {
-        cause: 'A guest may have been harmed,',
+        cause: 'A guest had a problem after its migration,',
         until: untilTime(
           activity.until,
-          (time) => `so balancing pauses until ${time}, while the other migrated guests are checked.`,
+          (time) => `so balancing pauses until ${time} to check the other migrated guests.`,
         ),
       };
     case 'CooldownsFull':
       return {
-        cause: `${terms.cooldowns} is full, so nothing migrates:`,
-        advice: 'shorten spec.stabilization.guestCooldown, or wait.',
+        cause: `Too many guests are in cooldown (${terms.cooldowns} is full), so nothing migrates until some cooldowns end.`,
+        advice: 'To end them sooner, shorten spec.stabilization.guestCooldown.',
       };
     case 'DailyLimitReached':
       return {

@@ -1,6 +1,7 @@
 import type { PlacementProblem, Plan, Violation } from '../../balancing/model/plan.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { countOf } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 
 /** Messages about a policy's placement rules and drained nodes. */
@@ -99,14 +100,15 @@ export function fieldOf(kind: PlacementProblem['kind']): string {
 export function describeUnmet(plan: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
   const { unmet } = plan;
   if (unmet.before === 0) return describeViolations(plan);
-  return `Guests that break required rules or are on drained nodes: ${unmet.before} now, ${unmet.after} after the plan.`;
+  const outlook = unmet.after === 0 ? 'resolves that' : `leaves ${unmet.after} unresolved`;
+  return `A drain or a required rule calls for ${countOf(unmet.before, 'guest')} to move, and the plan ${outlook}.`;
 }
 
 /** Describes the rules and drains that the Cslb strategy leaves unmet. Returns undefined if there are none. */
 export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>): string | undefined {
   return violations.length === 0
     ? undefined
-    : `The placement is not met: ${listViolations(violations)}. Only the strategy Optimize repairs that.`;
+    : `In spec.placement, ${listViolations(violations)}. To repair that, use the strategy Optimize.`;
 }
 
 function listViolations(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {

@@ -140,11 +140,11 @@ export function readyCondition(
   const summary = wayOut
     ? [wayOut, shortage && `${shortage}.`, shownUnmet(plan, omissions)]
     : [!isResultExplained && summarizeAfter(impasse, plan, omissions)];
-  const warnings = present([possibleHarm, ...clusterWarnings, ...describeOtherWarnings(plan, terms)]);
+  const showsWarnings = !omissions.includes('warnings');
   const text = [
-    ...present(summary),
+    ...present([showsWarnings && possibleHarm, ...summary]),
     ...notes,
-    ...(omissions.includes('warnings') ? [] : warnings),
+    ...(showsWarnings ? [...clusterWarnings, ...describeOtherWarnings(plan, terms)] : []),
     ...(unmatchedNote ? [`Warning: ${unmatchedNote}`] : []),
   ].join(' ');
   if (activity.kind === 'Acting') {
@@ -195,7 +195,10 @@ const CPU_SPREADS = {
     reason: 'Burst',
     note: ', but counts as a CPU burst: it has not lasted long enough for a migration to pay off',
   },
-  Harmless: { reason: 'UnevenCpu', note: ', but only the CPU load is uneven, and no node is short of CPU' },
+  Harmless: {
+    reason: 'UnevenCpu',
+    note: ', but needs no balancing: only the CPU load is uneven, and no node is short of CPU',
+  },
   NotWorthwhile: {
     reason: 'UnevenCpu',
     note: ', but only the CPU load is uneven, and no migration would help enough to pay off',
@@ -227,7 +230,10 @@ export function migratingConditions(
   const waitNote = count > 0 && wait ? ` ${describeWait(wait)}` : '';
   const warnings = inFlight
     .filter(({ notConverging }) => notConverging)
-    .map((entry) => ` The migration of ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)
+    .map(
+      (entry) =>
+        ` The migration of ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}, so Proxmox VE slows the VM down until it can finish.`,
+    )
     .join('');
   const overdueGuests = inFlight
     .filter(({ state }) => state === 'Overdue')
@@ -368,8 +374,9 @@ function describeLoad(plan: Plan): string {
   const shortage = describeShortage(plan);
   const full = shortage === undefined ? '' : `, ${isWithin ? 'but' : 'and'} ${shortage}`;
   const newValue = migrations.length === 0 ? undefined : announcedImbalance(plan);
+  const effect = (newValue ?? 0) > imbalance.value ? 'which will raise' : 'to bring';
   const prediction =
-    newValue === undefined ? outlook : `${outlook}, to bring the imbalance to ${formatPercent(newValue)}`;
+    newValue === undefined ? outlook : `${outlook}, ${effect} the imbalance to ${formatPercent(newValue)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return present([`${comparison}${idle}${burst}${full}${prediction}.`, describeForecast(plan)]).join(' ');
 }

@@ -47,7 +47,7 @@ describe('backup jobs of single nodes', () => {
     const site = await sites(vmsOn([7, 1, 1]), night);
     site.operate();
     await site.pass(5);
-    expect(site.ready()).to.include(NAMED).and.include("later than another node's job");
+    expect(site.ready()).to.include(NAMED).and.include("is pending after another node's job");
     await site.pass(45);
     expect(VMIDS.filter((vmid) => !site.isSaved(vmid))).to.deep.equal([]);
     expect(site.migrations).not.to.be.empty;

@@ -62,7 +62,7 @@ describe('the whole operator with the default strategy', () => {
       const fullest = maxBy(world.nodes(), ({ memory }) => memory)?.name;
       const percent = (100 * world.fullestMemory()).toFixed(1);
       expect(outlook).to.equal(
-        `Planned with Cslb. The fullest target, ${fullest}, will use ${percent}% of its memory.`,
+        `Strategy: Cslb. The fullest target, ${fullest}, will use ${percent}% of its memory.`,
       );
     });
   }

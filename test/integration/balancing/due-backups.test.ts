@@ -11,7 +11,7 @@ import { runBackupsOn } from '../../support/simulator/backup-scheduler.ts';
 const JOB_TIME = Date.UTC(2026, 0, 4, 1);
 const WEEKLY = { id: 'weekly', schedule: 'sun 01:00' };
 const WINDOWS = [{ schedule: '0 1 * * *', duration: '4h' }];
-const NAMED = "backup job 'weekly' is due at 2026-01-04T01:00:00Z";
+const NAMED = "backup job 'weekly', scheduled for 2026-01-04T01:00:00Z, is pending";
 
 /** Returns three nodes of 64 GiB with so many VMs of 8 GiB, each of which migrates for over a minute. */
 function clusterWith(

@@ -35,7 +35,7 @@ describe('a spread that no placement can end', () => {
         status: 'True',
         reason: 'UnevenCpu',
         message:
-          "The imbalance of 46.3% exceeds the tolerance of 15.0%, but only the CPU load is uneven, and no node is short of CPU. Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.",
+          "The imbalance of 46.3% exceeds the tolerance of 15.0%, but needs no balancing: only the CPU load is uneven, and no node is short of CPU. Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which makes the load uneven.",
       });
     });
   }
@@ -52,15 +52,15 @@ describe('a spread that no placement can end', () => {
     const busy = { cpu: 7.5, memory: '2Gi' };
 
     expect(await verdictWith(busy, busy, { cpu: 0.1, memory: '2Gi' })).to.include(
-      "Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which is more than the tolerance. The same goes for guest 101 'vm-101' with 46.9% of pve2.",
+      "Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which makes the load uneven. The same goes for guest 101 'vm-101' with 46.9% of pve2.",
     );
   });
 
   it('names one VM for the CPU and another for the memory if each makes a spread', async () => {
     expect(await verdictWith({ cpu: 7.5, memory: '2Gi' }, { cpu: 0.1, memory: '24Gi' }))
-      .to.include("Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.")
+      .to.include("Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which makes the load uneven.")
       .and.match(
-        /Guest 101 'vm-101' alone uses 38\.\d% of the memory of pve2, which is more than the tolerance\./,
+        /Guest 101 'vm-101' alone uses 38\.\d% of the memory of pve2, which makes the load uneven\./,
       );
   });
 

@@ -31,14 +31,16 @@ describe('the commands, in the minute of a backup job', () => {
     const file = join(labs.folder, 'lab.json');
     await runCslb(['snapshot', '--anonymise', file], { env });
     const outputs = [await runCslb(['plan'], { env }), await runCslb(['plan', '--snapshot', file])];
-    const jobs = outputs.map(({ stdout }) => /backup\s+job\s+'(\w+)'\s+is\s+due/.exec(stdout)?.[1]);
+    const jobs = outputs.map(({ stdout }) => /backup\s+job\s+'(\w+)',\s+scheduled/.exec(stdout)?.[1]);
     expect(jobs).to.deep.equal(['all', 'backup1']);
   });
 
   it('wait for a job that starts with every run of the timer, and then balance', async () => {
     const { env, clock } = await startLab('*/15');
     const { stdout, code } = await runCslb(['balance', '--max-migrations', '1'], { env, clock: clock() });
-    expect(stdout).to.match(/Waiting until .*, because backup job 'all' is due.*Plan, imbalance/s);
+    expect(stdout).to.match(
+      /Waiting until .*, because backup job 'all', scheduled for .* is pending.*Plan, imbalance/s,
+    );
     expect(code).to.equal(0);
   });
 
@@ -48,7 +50,7 @@ describe('the commands, in the minute of a backup job', () => {
     const env = { ...node.env, XDG_STATE_HOME: labs.folder };
     const args = ['balance', '--dry-run', '--proxmox-backend', 'local', '-o', 'json'];
     const { stdout } = await runCslb(args, { env, clock: lab.clock() }).finally(node.stop);
-    expect(JSON.parse(stdout).message).to.include("backup job 'all' is due");
+    expect(JSON.parse(stdout).message).to.include("backup job 'all', scheduled for");
   }).timeout(120_000);
 
   it('do not wait for a frequent job with --no-wait after a run that found the cluster balanced', async () => {
@@ -141,6 +143,6 @@ describe('the commands, in the minute of a backup job', () => {
   it('leave the migrations to the next run if the job is rare', async () => {
     const { env, clock } = await startLab('daily');
     const { stdout } = await runCslb(['balance', '-o', 'json'], { env, clock: clock() });
-    expect(JSON.parse(stdout).message).to.include("backup job 'all' is due");
+    expect(JSON.parse(stdout).message).to.include("backup job 'all', scheduled for");
   });
 });

@@ -155,7 +155,7 @@ describe('the failover verdict', () => {
     await advance(MINUTE / 2);
     expect(await evaluate()).to.match(/^Unknown: .*\(500\) that HA has yet to recover/);
     await advance(10 * MINUTE);
-    expect(await evaluate()).to.match(/^Yes: .*HA restarts 1/);
+    expect(await evaluate()).to.match(/^Yes: .*HA would restart 1/);
   });
 
   it('counts a restart after a live migration as a boot, but not the migration itself', async () => {

@@ -209,7 +209,7 @@ describe('the policy of cslb init', () => {
     const { init, run } = await startLab();
     expect(await init()).to.not.include('overrides');
     edit(initPolicy(), /strategy: Cslb/, 'strategy: Optimize');
-    expect(await run('plan')).to.include('Planned with Optimize');
+    expect(await run('plan')).to.include('Strategy: Optimize');
     addAboveInit('strategy: Cslb');
 
     for (const command of [['plan'], ['balance', '--dry-run']])
@@ -218,7 +218,7 @@ describe('the policy of cslb init', () => {
       );
     edit(configFile(), /^strategy.*/m, '');
     expect(await run('plan'))
-      .to.include('Planned with Optimize')
+      .to.include('Strategy: Optimize')
       .and.not.include('warning');
   });
 });

@@ -17,7 +17,7 @@ describe('cslb init --strategy', () => {
     });
 
   it('defaults to Cslb, as a policy does', async () => {
-    expect((await init(await start())).stdout).to.include('Planned with Cslb');
+    expect((await init(await start())).stdout).to.include('Strategy: Cslb');
     const policy = readFileSync(join(files.folder, '.config/cslb/policy.yaml'), 'utf8');
     expect(parse(policy).spec.strategy).to.equal('Cslb');
   });
@@ -27,14 +27,14 @@ describe('cslb init --strategy', () => {
     appendFileSync(join(files.folder, '.config/cslb/policy.yaml'), '  placement: {drainNodes: [pve1]}\n');
     const { stdout, stderr } = await runCslb(['plan'], { env: { HOME: files.folder } });
     expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).to.include(
-      'Only the strategy Optimize repairs that',
+      'To repair that, use the strategy Optimize',
     );
   });
 
   it('stores the strategy, which a later run without the option keeps', async () => {
     const cluster = await start();
     for (const { stdout, stderr } of [await init(cluster, '--strategy', 'optimize'), await init(cluster)]) {
-      expect(stdout).to.include('Planned with Optimize');
+      expect(stdout).to.include('Strategy: Optimize');
       expect(stderr).to.not.include('strategy');
     }
   });
@@ -46,7 +46,7 @@ describe('cslb init --strategy', () => {
     expect(stderr.replaceAll(/\s+/g, ' ')).to.include(
       'policy.yaml keeps its strategy Cslb: set `strategy: Optimize`',
     );
-    expect(stdout).to.include('Planned with Cslb');
+    expect(stdout).to.include('Strategy: Cslb');
   });
 
   it("compares the option with the policy's strategy, and not with the default", async () => {

@@ -25,18 +25,18 @@ describe('the strategy and the fullest target', () => {
   const FULLEST = 'The fullest target, pve2, will use 25.4% of its memory.';
 
   it('are named by cslb balance', async () => {
-    expect(await outputOf(['balance', '--dry-run'], {})).to.include(`Planned with Cslb. ${FULLEST}`);
+    expect(await outputOf(['balance', '--dry-run'], {})).to.include(`Strategy: Cslb. ${FULLEST}`);
   });
 
   it('are named by cslb plan with Optimize, although memory has no weight', async () => {
     const spec = { strategy: 'Optimize', weights: { cpu: 1, memory: 0 } };
-    expect(await outputOf(['plan'], spec)).to.include(`Planned with Optimize. ${FULLEST}`);
+    expect(await outputOf(['plan'], spec)).to.include(`Strategy: Optimize. ${FULLEST}`);
   });
 
   for (const output of ['table', 'markdown']) {
     it(`are reduced to the strategy in the ${output} of a plan without migrations`, async () => {
       const text = await outputOf(['plan', '--output', output], { exclusions: { types: ['qemu'] } });
-      expect(text).to.include('Planned with Cslb.\n');
+      expect(text).to.include('Strategy: Cslb.\n');
     });
   }
 });

@@ -32,7 +32,7 @@ describe('cslb plan for a spread that no placement can end', () => {
 
   it('names the one busy VM', async () => {
     expect(await plan(oneBusyVm(), { tolerance: '15%' })).to.include(
-      "Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.",
+      "Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which makes the load uneven.",
     );
   });
 });

@@ -94,7 +94,7 @@ const CASES: readonly FieldCase[] = [
     right: 'does not move a guest that is most of the load of its node, and says what could help',
     check({ report, notes }) {
       expect(report).to.deep.include({ balanced: false, migrations: [], predicted: report.imbalance });
-      expect(notes).to.include('No migration that is possible').and.to.include('try --strategy Optimize');
+      expect(notes).to.include('No migration that is possible').and.to.include('--strategy Optimize');
     },
   },
   {
@@ -111,7 +111,7 @@ const CASES: readonly FieldCase[] = [
     right: 'leaves four equal VMs on three nodes where they are',
     check({ report, notes }) {
       expect(report.migrations).to.deep.equal([]);
-      expect(notes).to.include('To accept this, raise the tolerance').and.not.include('try --strategy');
+      expect(notes).to.include('To accept the imbalance, raise the tolerance').and.not.include('--strategy');
     },
   },
   {

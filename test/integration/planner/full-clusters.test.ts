@@ -290,8 +290,8 @@ describe('Optimize with a CPU gap that lasts', () => {
       status: 'True',
       reason: 'UnevenCpu',
       message:
-        'The imbalance of 35.0% exceeds the tolerance of 20.0%, but only the CPU load is uneven, and no node is short of CPU. ' +
-        "Guest 100 'vm-100' alone uses 35.0% of the CPU of pve1, which is more than the tolerance.",
+        'The imbalance of 35.0% exceeds the tolerance of 20.0%, but needs no balancing: only the CPU load is uneven, and no node is short of CPU. ' +
+        "Guest 100 'vm-100' alone uses 35.0% of the CPU of pve1, which makes the load uneven.",
     });
   });
 

@@ -13,7 +13,7 @@ import { sitesWithPast } from './site-with-past.ts';
 const JOB_TIME = Date.UTC(2026, 0, 4, 1);
 export const NIGHTLY = { id: 'nightly', schedule: '01:00' };
 /** How messages name the first run of that job. */
-export const NAMED = "backup job 'nightly' is due at 2026-01-04T01:00:00Z";
+export const NAMED = "backup job 'nightly', scheduled for 2026-01-04T01:00:00Z, is pending";
 
 export function localDisk(gibibytes: number): Partial<GuestDocument> {
   return { disks: [{ storage: 'zfs', size: `${gibibytes}Gi` }] };

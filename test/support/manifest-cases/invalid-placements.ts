@@ -151,7 +151,7 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
       placement: { rules: [{ ...PIN, nodes: ['pve1', 'pve2'] }], drainNodes: ['pve3', 'pve2', 'pve1'] },
     }),
     refusedWith:
-      'spec.placement must not pin guests to nodes that it drains, such as nodes: [pve3] beside drainNodes',
+      'spec.placement must not pin guests only to nodes in `drainNodes`; give the Pin rule a node that is not drained',
   },
   {
     title: 'more rules than there is room for',

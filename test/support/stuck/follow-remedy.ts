@@ -63,7 +63,7 @@ const REMEDIES: Readonly<Record<string, readonly [RegExp, Action]>> = {
     /raise placement\.overcommit/,
     (site) => withField(site, 'placement.overcommit.memory', '1000%'),
   ],
-  exclusions: [/Change the exclusions/, (site) => withField(site, 'exclusions.vmids', [])],
+  exclusions: [/To allow the move, remove that exclusion/, (site) => withField(site, 'exclusions.vmids', [])],
   'excluded node': [/Remove \w+ from the exclusions/, (site) => withField(site, 'exclusions.nodes', [])],
   Pin: [/Add nodes to the rule/, (site) => withField(site, 'placement.rules', [])],
   'HA rule': [/Change the HA rule/, (site) => ({ ...site, more: {} })],

@@ -28,16 +28,16 @@ describe('cslb check', () => {
 
     expect([code, stderr]).to.deep.equal([3, '']);
     expect(stdout.split('\n\n').slice(0, 2)).to.deep.equal([
-      'No: if a is lost, 2 guests have no place: 112 vm-13 (7.5Gi), 115 vm-16 (7.5Gi). ' +
-        'Of 6 guests, you must start 4 by hand, and 2 stay down (2 without a place). ' +
-        'To fix it, free or add 6Gi on b, 6Gi on c. ' +
+      'No: if a is lost, 2 guests have no place to restart: 112 vm-13 (7.5Gi), 115 vm-16 (7.5Gi). ' +
+        'Of 6 guests, 4 would need a manual start on another node, and 2 would stay down. ' +
+        'To fix it, free or add 6Gi on b and 6Gi on c. ' +
         'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
       `LOST  GUESTS  ANSWER  BY HA  BY HAND  DOWN
 a          6  no          0        4     2
 b          6  no          0        4     2
 c          6  no          0        4     2`,
     ]);
-    expect(stdout).to.include('- If b is lost, 2 guests have no place: 113 vm-14');
+    expect(stdout).to.include('- If b is lost, 2 guests have no place to restart: 113 vm-14');
   });
 
   it('exits with 1 if there is memory, but the snapshot lacks the configurations', async () => {

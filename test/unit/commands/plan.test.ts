@@ -29,17 +29,14 @@ pve03  Target    141  21.2%   37.8%       6
 
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
-qemu/101  vm-101  pve01 → pve02  903.1Mi  Forecast: After the earlier
-                                          migrations, pve01 is busier than the
-                                          rest.
-qemu/102  vm-102  pve01 → pve02     14Gi  Forecast: After the earlier
-                                          migrations, pve01 is busier than the
-                                          rest.
-qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: After the earlier
-                                          migrations, pve01 is busier than the
-                                          rest.
+qemu/101  vm-101  pve01 → pve02  903.1Mi  Forecast: At this step of the plan,
+                                          pve01 is busier than the rest.
+qemu/102  vm-102  pve01 → pve02     14Gi  Forecast: At this step of the plan,
+                                          pve01 is busier than the rest.
+qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: At this step of the plan,
+                                          pve01 is busier than the rest.
 
-Planned with Cslb. The fullest target, pve02, will use 42.0% of its memory.
+Strategy: Cslb. The fullest target, pve02, will use 42.0% of its memory.
 
 Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
    - ct-103 (103): it is a container and would have to restart. The same goes

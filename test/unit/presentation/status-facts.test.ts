@@ -116,7 +116,7 @@ describe('kubectl cslb plan', () => {
       server.close(),
     );
     expect(stdout.replaceAll(/\s+/g, ' '))
-      .to.match(/^Critical: .* No endpoint responds\. This is tried again/)
+      .to.match(/^Critical: .* No endpoint responds\. The work resumes by itself/)
       .and.not.include('Plan');
   });
 });

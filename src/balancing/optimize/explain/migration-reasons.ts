@@ -95,7 +95,7 @@ function describeRepair(
 ): string | undefined {
   const { problem } = before;
   const from = problem.nodes[source]?.name;
-  if (detour) return `makes room on ${from} for another guest, and migrates again later`;
+  if (detour) return `a temporary move, to make room on ${from} for another guest`;
   if (isMisplaced(before, unit)) {
     const rule = problem.forbiddenBy[unit];
     return rule === undefined ? `${from} is being drained` : `${rule} does not allow it on ${from}`;
@@ -182,8 +182,11 @@ function describeMainEffect(
   const [full] = fullResources(before, source);
   const position = resourceIndex(before.problem, full?.resource ?? purpose?.resource);
   const main = position < 0 ? gaps.indexOf(Math.max(...gaps)) : position;
-  const change = changeText(here[main] ?? 0, utilizationOf(after, source)[main] ?? 0);
-  return `${capitalize(RESOURCE_NAMES[resources[main]?.name ?? 'memory'])} of ${nodes[source]?.name}: ${change}.`;
+  const [from, to] = [here[main] ?? 0, utilizationOf(after, source)[main] ?? 0].map((each) =>
+    formatPercent(each),
+  );
+  const change = from === to ? `unchanged at ${from}` : `${from} → ${to}`;
+  return `Expected ${RESOURCE_NAMES[resources[main]?.name ?? 'memory']} use of ${nodes[source]?.name}: ${change}.`;
 }
 
 function describeEffect(before: Assignment, after: Assignment, { source, target }: Migration): string {

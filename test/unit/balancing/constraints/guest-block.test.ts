@@ -131,7 +131,7 @@ const BLOCKED: readonly (readonly [BlockKind, ...Case])[] = [
   ],
   ['BusyWithTask', 'busy with a task (vzdump)', { activeTask: 'vzdump' }],
   ['CoolingDown', 'in cooldown until 2026-01-01T00:00:00Z', { cooldownUntil: '2026-01-01T00:00:00Z' }],
-  ['Settling', 'just migrated or started, and its statistics do not show it yet', { settling: true }],
+  ['Settling', 'it has just migrated or started, so its statistics are stale', { settling: true }],
   [
     'ContainerNeedsRestart',
     'it is a container and would have to restart, which the policy forbids (migration.containers: Never)',
@@ -209,7 +209,7 @@ const BLOCKED: readonly (readonly [BlockKind, ...Case])[] = [
   ],
   [
     'LocalDisk',
-    'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true',
+    'it has replicated disks on local storage, so it moves only with migration.replicatedDisks: true',
     { replicationTargets: ['pve2'], examination: examined({ volumes: [{ ...local, replicated: true }] }) },
   ],
   [

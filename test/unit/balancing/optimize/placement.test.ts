@@ -32,7 +32,7 @@ describe('Optimize, with rules', () => {
 
     expect(movesOf(plan)).to.have.length(1);
     expect(movesOf(plan)[0]).to.match(/^10[12] pve1 pve3$/);
-    expect(reasonsOf(plan)).to.deep.equal(["rule 'db' keeps it apart from others on pve1"]);
+    expect(reasonsOf(plan)).to.deep.equal(["rule 'db' does not allow two of its guests on pve1"]);
     expect(plan.unmet).to.deep.equal({ before: 1, after: 0 });
     expect(plan.result.kind).to.equal('Imbalanced');
   });
@@ -66,7 +66,7 @@ describe('Optimize, with rules', () => {
     const plan = planOptimize(loaded(THREE, guests), optimize({ weights: { cpu: 1, memory: 0 } }));
 
     expect(movesOf(plan)).to.deep.equal(['101 pve1 pve3', '102 pve2 pve1', '101 pve3 pve2']);
-    expect(reasonsOf(plan)[0]).to.equal('makes room on pve1 for another guest, and migrates again later');
+    expect(reasonsOf(plan)[0]).to.equal('a temporary move, to make room on pve1 for another guest');
     expect(plan.predicted.value).to.be.closeTo(2 / 32, 1e-9);
   });
 

@@ -48,7 +48,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
     expect(plan.result.kind).to.equal('Imbalanced');
     expect(plan.fullNodes[0]?.pressure?.limit).to.equal(0.1);
     expect(plan.migrations[0]?.reason).to.match(
-      /^relieves pve1, which waits for memory 14\.0% of the time: /,
+      /^relieves pve1, which has a memory pressure stall of 14\.0%: /,
     );
     expect(plan.nodes[0]?.pressure?.memory).to.be.closeTo(0.14, 1e-9);
   });

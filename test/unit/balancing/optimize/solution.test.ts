@@ -53,7 +53,7 @@ describe('Optimize with a node that is nearly out of memory, but below relieveAb
     const { migrations } = makePlan({ ...cluster, cpuHistory: steadyCpuHistory(cluster) }, wanted);
 
     expect(migrations.map(({ purpose, evidence }) => [purpose, evidence])).to.deep.equal([
-      ['Frees memory on a (91.0% used).', 'Memory of a: 91.0% to 86.0%.'],
+      ['Frees memory on a (91.0% used).', 'Expected memory use of a: 91.0% → 86.0%.'],
     ]);
   });
 });

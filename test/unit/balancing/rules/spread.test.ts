@@ -139,7 +139,7 @@ describe('an AntiAffinity across domains', () => {
     const { plan } = planned(model, { domains: ROOMS, rules });
     expect(plan.migrations).to.have.length(1);
     expect(plan.migrations[0]?.target).to.be.oneOf(['pve3', 'pve4']);
-    expect(plan.migrations[0]?.reason).to.match(/^rule 'db' keeps it apart from others in room-a/);
+    expect(plan.migrations[0]?.reason).to.match(/^rule 'db' does not allow two of its guests in room-a/);
   });
 
   it('keeps them apart whatever the balance, but lets them move within their domain', () => {

@@ -14,7 +14,7 @@ describe("a policy's plan that awaits approval", () => {
     await balancer.run(1);
     const outlook = () => viewPlan({ policy: balancer.world.policy(), maintenances: [] })?.outlook;
     const memory = balancer.status().nodes?.find(({ name }) => name === 'pve3')?.plannedMemory;
-    const expected = `Planned with Cslb. The fullest target, pve3, will use ${memory} of its memory.`;
+    const expected = `Strategy: Cslb. The fullest target, pve3, will use ${memory} of its memory.`;
     return { balancer, outlook, expected };
   }
 
@@ -46,6 +46,6 @@ describe("a policy's plan that awaits approval", () => {
     expect(outlook()).to.equal(expected);
     showNode(balancer.proxmox, 'pve3', { ...using(30), memoryTotalBytes: gib(100) });
     await balancer.run(360);
-    expect(outlook()).to.equal('Planned with Cslb. The fullest target, pve3, will use 40.0% of its memory.');
+    expect(outlook()).to.equal('Strategy: Cslb. The fullest target, pve3, will use 40.0% of its memory.');
   });
 });

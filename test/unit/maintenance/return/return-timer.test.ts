@@ -41,7 +41,9 @@ describe("the timer of a reboot's return", () => {
       proxmoxTime: site.proxmox.now(),
     });
     await site.pass(1);
-    expect(site.ready()).to.include("backup job 'nightly' is due").and.not.include('If the job hangs');
+    expect(site.ready())
+      .to.include("backup job 'nightly', scheduled for")
+      .and.not.include('If the job hangs');
   });
 
   it('runs while other guests return beside a backup job', async () => {

@@ -183,13 +183,13 @@ describe('the preflight check of a migration before a backup job', () => {
   const due = async () => scheduleOf([backupEvery('nightly', 1_440, 1)]);
   const unreadable = () => Promise.reject(new OperatorError('ServerError', 'It fails.'));
   for (const [situation, read, usedGib, ignoredTies, verdict] of [
-    ['names the job', due, 10, undefined, /^backup job 'nightly' is due/],
+    ['names the job', due, 10, undefined, /^backup job 'nightly', scheduled for/],
     [
       'names the job although ties to backups are ignored',
       due,
       10,
       ['BackupJob'],
-      /^backup job 'nightly' is due/,
+      /^backup job 'nightly', scheduled for/,
     ],
     ['lets a guest leave a node that is out of memory', due, 99, undefined, /^Clear$/],
     ['fails if the jobs cannot be read', unreadable, 10, undefined, /^its preflight check failed/],

@@ -86,7 +86,7 @@ describe('Ready after failed migrations', () => {
     const unmet = { ...EXHAUSTED.plan.unmet, before: 1, after: 1 };
     const { ready } = afterFailures({ activity: PAUSED, plan: { fullNodes, unmet } });
     expect(ready).to.equal(
-      `${FAILURE} ${PAUSE} ${RETRY} pve1 uses 96.0% of its memory (relieveAbove is 92.0%). Guests that break required rules or are on drained nodes: 1 now, 1 after the plan.`,
+      `${FAILURE} ${PAUSE} ${RETRY} pve1 uses 96.0% of its memory (relieveAbove limit: 92.0%). A drain or a required rule calls for 1 guest to move, and the plan leaves 1 unresolved.`,
     );
   });
 

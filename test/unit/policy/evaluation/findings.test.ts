@@ -95,7 +95,7 @@ describe("a policy's conditions", () => {
 
   for (const [text, situation, shown, hidden] of [
     [
-      'cannot start yet',
+      'is on hold',
       'a delayed plan that is neither approved nor kept',
       [{ proposal: { delay } }],
       [{}, { proposal: { delay, approved: true } }, { proposal: { delay, isKept: true } }],

@@ -79,11 +79,11 @@ describe('the conditions of a policy', () => {
     };
     const updates = evaluatedConditions(plan, { kind: 'DryRun' }, undefined);
     expect(messageOf(updates, 'Balanced')).to.match(
-      /^Guests that break required rules or are on drained nodes: 3 now, 1 after the plan\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
+      /^A drain or a required rule calls for 3 guests to move, and the plan leaves 1 unresolved\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
     );
     const moving = { ...plan, migrations: imbalanced.migrations };
     expect(messageOf(evaluatedConditions(moving, acting, undefined), 'Balanced')).to.match(
-      /^Guests that break required rules .* is within the tolerance of [\d.]+%: 1 migration planned, to bring the imbalance to [\d.]+%\.$/,
+      /^A drain or a required rule calls for .* is within the tolerance of [\d.]+%: 1 migration planned, to bring the imbalance to [\d.]+%\.$/,
     );
     const stuck: Plan = {
       ...plan,
@@ -91,7 +91,7 @@ describe('the conditions of a policy', () => {
       idleBelow: 0.3,
     };
     expect(messageOf(evaluatedConditions(stuck, acting, undefined), 'Balanced')).to.match(
-      /^Optimize finds no migration that helps\. Guests that break required rules .* The imbalance of /,
+      /^Optimize finds no migration that helps\. A drain or a required rule calls for .* The imbalance of /,
     );
     const uneven: Plan = { ...stuck, imbalance: imbalanced.imbalance };
     expect(messageOf(evaluatedConditions(uneven, acting, undefined), 'Balanced')).to.match(
@@ -110,12 +110,12 @@ describe('the conditions of a policy', () => {
       migrations,
     };
     expect(messageOf(evaluatedConditions(full, acting, undefined), 'Balanced')).to.match(
-      /is within the tolerance of [\d.]+%, but pve1 uses 99\.4% of its memory \(relieveAbove is 92\.0%\): 1 migration planned/,
+      /is within the tolerance of [\d.]+%, but pve1 uses 99\.4% of its memory \(relieveAbove limit: 92\.0%\): 1 migration planned/,
     );
     const waiting = { ...fullNodes[0], pressure: { share: 0.14, limit: 0.1 } };
     const under: Plan = { ...full, fullNodes: [waiting] };
     expect(messageOf(evaluatedConditions(under, acting, undefined), 'Ready')).to.include(
-      ', but pve1 waits for memory 14.0% of the time (memoryPressure is 10.0%): 1 migration planned',
+      ', but pve1 has a memory pressure stall of 14.0% (memoryPressure limit: 10.0%): 1 migration planned',
     );
     const idle = evaluatedConditions(
       { ...balanced, strategy: 'Optimize', imbalance, idleBelow: 0.3 },

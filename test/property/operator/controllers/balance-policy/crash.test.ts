@@ -55,7 +55,7 @@ describe('an operator that is interrupted while it balances', () => {
       const world = begin();
       world.crashAt({ at, when: 'Late' });
       const isTold = () =>
-        messageOf(world, 'Ready') === 'The time was up. This is tried again until it succeeds.';
+        messageOf(world, 'Ready') === 'The time was up. The work resumes by itself once this clears.';
       if (await world.run(HOUR_MS, () => isTold() || (isBalanced(world) && inFlight(world).length === 0))) {
         told += isTold() ? 1 : 0;
       }

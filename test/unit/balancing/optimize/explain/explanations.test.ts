@@ -42,7 +42,7 @@ describe("Optimize's reason for a migration", () => {
     const plan = planOptimize(model, optimize());
 
     expect(plan.migrations.map(({ reason }) => reason.split(':')[0])).to.deep.equal([
-      "HA rule 'db' keeps it apart from others on pve1",
+      "HA rule 'db' does not allow two of its guests on pve1",
     ]);
   });
 

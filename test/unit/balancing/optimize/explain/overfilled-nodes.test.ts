@@ -16,7 +16,7 @@ function drain(leaving: number, there: number, waitsForCapacity = false) {
 
 describe('a drain that fills other nodes', () => {
   const reason =
-    'fills pve2 to 93.0% of its memory, which exceeds relieveAbove; to make room, shut down guest 103';
+    'asks for a drain that will fill pve2 to 93.0% of its memory, above the relieveAbove limit; to make room, shut down guest 103';
 
   it('continues, and names them with the guests whose shutdown would make room', () => {
     const plan = drain(30, 58);
@@ -53,7 +53,9 @@ describe('a drain that fills other nodes', () => {
     const plan = makePlan(loaded(NODES, guests), optimize({ ...MARKS, placement }));
 
     expect(plan.migrations.map(({ vmid }) => vmid)).to.deep.equal([101]);
-    expect(plan.problems[0]?.reason).to.match(/^fills pve2 to 10\d\.\d% of its CPU, /);
+    expect(plan.problems[0]?.reason).to.match(
+      /^asks for a drain that will fill pve2 to 10\d\.\d% of its CPU, /,
+    );
   });
 
   it('relieves no node that was too full before, if the policy only keeps rules', () => {

@@ -255,7 +255,7 @@ describe('a policy with the mode Approve', () => {
     lock(world, 100);
     await world.run(2 * MINUTE);
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
-    expect(messageOf(world, 'Ready')).to.match(/cannot start yet.*locked \(backup\)/);
+    expect(messageOf(world, 'Ready')).to.match(/is on hold.*locked \(backup\)/);
 
     approve(world, plan);
     await world.run(2 * MINUTE);

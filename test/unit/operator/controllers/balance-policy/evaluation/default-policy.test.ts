@@ -78,7 +78,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
     world.apply('lab', { spec: { exclusions: { types: ['qemu'] } } });
     await world.run(10 * MINUTE_MS);
     expect(messageOf(world, 'Ready')).to.match(
-      /^2 guests cannot leave pve1, .*: excluded by .* Change the exclusions/,
+      /^2 guests cannot leave pve1, .*: excluded by .* To allow the move, remove that exclusion/,
     );
   });
 
@@ -90,7 +90,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
     const event = world.events.find(({ reason }) => reason === 'Balanced');
     for (const message of [messageOf(world, 'Ready'), messageOf(world, 'Balanced'), event?.message]) {
       expect(message)
-        .to.include("rule 'proxy' is broken (100 on pve1, 103 on pve1)")
+        .to.include("rule 'proxy' is broken (guests 100 on pve1, 103 on pve1)")
         .and.include('misplaced guests from 1 to 0 with 1 migration');
     }
     expect(world.proxmox.requests).to.deep.equal([]);

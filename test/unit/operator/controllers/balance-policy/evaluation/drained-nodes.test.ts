@@ -92,10 +92,11 @@ describe('a policy that drains nodes', () => {
     const why = 'drainNodes has nodes that are not in the cluster: PVE1 (did you mean pve1?).';
     expect(messageOf(world, 'Stalled')).to.equal(`In spec.placement, ${why} Correct that.`);
     const load = 'The imbalance of 75.0% is within the tolerance of 100.0%.';
-    expect(messageOf(world, 'Balanced')).to.equal(`${why} Change drainNodes. ${load}`);
+    const impasse = `The policy cannot finish its drain, because ${why} Change drainNodes. ${load}`;
+    expect(messageOf(world, 'Balanced')).to.equal(impasse);
     expect(messageOf(world, 'Ready')).to.equal(`In spec.placement, ${why} Correct that. ${load}`);
     const event = world.events.find(({ reason }) => reason === 'StrategyExhausted');
-    expect(event?.message).to.equal(`${why} Change drainNodes. ${load}`);
+    expect(event?.message).to.equal(impasse);
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 

@@ -22,7 +22,7 @@ describe('a policy whose planning is delegated', () => {
     };
     await world.run(HOUR, () => conditionOf(world, 'Ready') === 'False ProgressingWithRetry');
     expect(messageOf(world, 'Ready')).to.equal(
-      'The plan takes too much memory. This is tried again until it succeeds.',
+      'The plan takes too much memory. The work resumes by itself once this clears.',
     );
     world.planner = cachingPlanner;
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
