@@ -231,7 +231,10 @@ function describePolicy(name: string, policy: PolicyFacts, why: string): Headlin
   if (fault?.balanced.includes(balanced)) return state(fault.indicator, fault.text);
   if (balanced !== 'False') return state(balanced === 'True' ? 'Good' : 'Unknown', balance);
   if (status.evaluation?.result === 'Exhausted')
-    return state('Paused', `${balance}, and ${policy.spec.strategy} finds no migration that helps`);
+    return state(
+      'Paused',
+      `${balance}, and the strategy ${policy.spec.strategy} finds no migration that helps`,
+    );
   return state(status.activity === 'Migrating' ? 'Working' : 'Paused', balance);
 }
 

@@ -179,9 +179,10 @@ function migratingFacts(vmid: number, { migrations }: GuestWork): readonly Guest
       const { source, target, state, maintenance } = entry;
       const owner = maintenance === undefined ? '' : ` for the maintenance ${maintenance}`;
       const progress = present([state, describeProgress(entry)]).join(', ');
+      const advice = state === 'Overdue' ? ` It has exceeded its timeout: check its task on ${source}.` : '';
       return {
         kind: 'Migrating',
-        message: `Guest ${vmid} is migrating from ${source} to ${target}${owner} (${progress}).`,
+        message: `Guest ${vmid} is migrating from ${source} to ${target}${owner} (${progress}).${advice}`,
       };
     });
 }
@@ -230,7 +231,7 @@ function blockedFacts(vmid: number, { blocked = [] }: GuestSources): readonly Gu
     .filter(({ examples = [] }) => examples.some((guest) => guest.vmid === vmid))
     .map(({ reason }) => ({
       kind: 'Blocked',
-      message: `Guest ${vmid} may not migrate at present (${reason}): ${present([meaningOf(reason), remedyOf(reason)]).join(' ')}`,
+      message: `Guest ${vmid} cannot migrate at present (${reason}): ${present([meaningOf(reason), remedyOf(reason)]).join(' ')}`,
     }));
 }
 

@@ -73,10 +73,10 @@ export function describeTotals(totals: HistoryTotals, rebootCount: number): read
   const downtime = (downtimeSeconds < 1 ? formatDowntime : formatDuration)(downtimeSeconds * 1_000);
   const isPartial = unknownDowntimes > 0;
   const figures = present([
-    countOf(migrations, 'migration'),
-    `${failures} failed`,
+    `${countOf(migrations, 'migration')} (${failures} failed)`,
     (downtimeSeconds > 0 || !isPartial) && `${isPartial ? 'at least ' : ''}${downtime} of downtime`,
-    totals.copiedMemoryBytes > 0 && `${formatBytes(totals.copiedMemoryBytes)} of memory copied`,
+    totals.copiedMemoryBytes > 0 &&
+      `${formatBytes(totals.copiedMemoryBytes)} of memory copied (disks are not counted)`,
   ]);
   const unmeasured = present([
     unknownDowntimes > rebootCount && countOf(unknownDowntimes - rebootCount, 'migration'),
@@ -85,7 +85,7 @@ export function describeTotals(totals: HistoryTotals, rebootCount: number): read
   const gap = isPartial ? ` The downtime of ${unmeasured.join(' and ')} is unknown.` : '';
   return present([
     recordedSince !== null && `The record is shorter than this period: it begins at ${recordedSince}.`,
-    migrations > 0 && `Total: ${figures.join(', ')}.${gap} Copied disks are not counted.`,
+    migrations > 0 && `Total: ${figures.join(', ')}.${gap}`,
   ]);
 }
 

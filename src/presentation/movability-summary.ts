@@ -13,7 +13,10 @@ const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
     'has a mount, image or snapshot that cannot move',
     'have mounts, images or snapshots that cannot move',
   ],
-  Backups: ['would lose its backups on another node', 'would lose their backups on another node'],
+  Backups: [
+    'stays, because a backup job would not cover it on another node',
+    'stay, because a backup job would not cover them on another node',
+  ],
   OtherTool: ['is managed by another tool', 'are managed by other tools'],
   Ties: [
     'depends on a network or another resource of its node',
@@ -24,7 +27,7 @@ const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
     'would move to another CPU vendor or an older Proxmox VE release',
   ],
   Rules: ['is held by HA or a rule', 'are held by HA or rules'],
-  NoTarget: ['has no suitable target node', 'have no suitable target node'],
+  NoTarget: ['needs something that no target node has', 'need something that no target node has'],
 };
 /** A newer operator may store a reason that this version does not know. */
 const OTHER_PHRASES = ['stays for another reason', 'stay for other reasons'] as const;
@@ -65,7 +68,9 @@ export function summarizeMovability(
     ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
   );
   const lacksTarget = movable > 0 && blocked.some(({ reason }) => reason === 'TargetUnavailable');
-  const ability = lacksTarget ? 'can move once a target accepts them' : 'can move';
+  const ability = lacksTarget
+    ? 'can move, but must wait while their target nodes are unavailable'
+    : 'can move';
   return {
     isFew,
     count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} ${ability}.`,
@@ -79,7 +84,7 @@ export function movabilityText({ count, others }: MovabilitySummary): string {
 }
 
 function describeCount(movable: number, unknown: number, isFew: boolean): string {
-  if (unknown > 0) return `${movable === 0 ? 'Up' : movable} to ${movable + unknown}`;
+  if (unknown > 0) return movable === 0 ? `Up to ${unknown}` : `At least ${movable}`;
   if (movable === 0) return 'None';
   return isFew ? `Only ${movable}` : String(movable);
 }

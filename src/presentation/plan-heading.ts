@@ -45,12 +45,12 @@ export function describeNextMigrations({ migrations, count }: PlanView): string 
   return `Move ${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}.`;
 }
 
-function describeState({ policy, isStale }: ShownPlan): string {
+function describeState({ policy, view, isStale }: ShownPlan): string {
   const { metadata, status = {} } = policy;
-  if (isStale) return 'may be outdated';
-  if (isSuspended(policy)) return `is ${describePause(policy)}`;
+  if (isStale) return 'may be outdated because of the problem above';
+  if (isSuspended(policy)) return `is on hold: the policy is ${describePause(policy)}`;
   if (status.activity === 'Migrating') return 'is running';
-  if (status.activity === 'Settling') return 'has ended';
+  if (status.activity === 'Settling') return describeEnd(view);
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata.generation)
     return 'predates a policy change';
   const approval = approvalState(policy);
@@ -58,6 +58,12 @@ function describeState({ policy, isStale }: ShownPlan): string {
   const relieved = keptReliefNodes(policy);
   if (relieved) return `is kept for the window, to relieve ${relieved}`;
   return status.activity === 'DryRun' ? 'is a dry run' : 'is on hold';
+}
+
+function describeEnd({ migrations, count }: PlanView): string {
+  if (migrations.some(({ state }) => state === 'Failed')) return 'has ended with a failed migration';
+  const succeeded = migrations.filter(({ state }) => state === 'Succeeded');
+  return succeeded.length === count ? 'has been carried out' : 'has ended';
 }
 
 function describeEffect({ policy, plan, view }: ShownPlan): string | undefined {

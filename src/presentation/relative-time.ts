@@ -10,9 +10,9 @@ export function relativeTime(time: string, now: number, future: string, past: st
     : `${past} ${formatCoarseDuration(-distance)} ago`;
 }
 
-/** Says how long something has lasted since an RFC 3339 time, such as `for 4m30s`. */
-export function lastingSince(time: string, now: number): string {
-  return `for ${formatCoarseDuration(Math.max(0, now - Date.parse(time)))}`;
+/** Says how long something has lasted since an RFC 3339 time, such as `4m30s`. */
+export function ageOf(time: string, now: number): string {
+  return formatCoarseDuration(Math.max(0, now - Date.parse(time)));
 }
 
 /** Formats a duration, dropping the small units from long ones. */

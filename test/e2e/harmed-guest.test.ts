@@ -23,7 +23,7 @@ describe('a container that exits a minute after kubectl cslb drain has moved it'
 
   it('is reported first by `status` and `why`', async () => {
     expect((await world.run('status')).stdout.split('\n')[1]).to.match(
-      /^Critical: Guest .*100.* was harmed \(for \w+\)\. Guest 100 /,
+      /^Critical: .*100.* needs attention \(noticed \w+ ago\)\. Guest 100 /,
     );
     expect((await world.run('why 100')).text).to.match(/^Guest 100 \(ct-100\) is stopped on pve/);
   });

@@ -76,7 +76,7 @@ describe('kubectl cslb, with an operator running,', () => {
     expect(await answer('viewer', 'plan')).to.match(/qemu\/101 +guest-101 +pve1 → pve2/);
     expect(await answer('viewer', 'why 101')).to.include('The plan migrates guest 101 from pve1 to pve2');
     expect(await answer('viewer', 'history --since 7d')).to.match(
-      /^No migration has ended in this time\.\nThe record is shorter than this period: /,
+      /^The history has no migration from the last 7d\.\nThe record is shorter than this period: /,
     );
     const refusal = `You may not change the BalancePolicies of namespace '${lab.namespace}': for that you need the role edit there.`;
     for (const words of ['approve', 'run', 'suspend', 'resume']) {

@@ -128,7 +128,9 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       (current) => stateOf(current, 'Ready') === 'False DuplicateCluster',
     );
     expect(conditionOf(younger, 'Ready')?.message).to.match(
-      new RegExp(`PveCluster '${lab.namespace}/older' is older .* delete this PveCluster`),
+      new RegExp(
+        `is ignored, because the older PveCluster '${lab.namespace}/older' .* create its policies again`,
+      ),
     );
     await lab.policyWhen(
       'younger',

@@ -343,7 +343,7 @@ describe('the web UI in a real browser, beside the operator,', function () {
     site.proxmox.control.addHarm({ effect: 'power-off', when: 'arrival', after: '9m', times: 1 });
     await site.until(() => site.status().activity === 'Watching');
     const { show } = await open(site);
-    await sees('may have been harmed');
+    await sees('may need attention');
     expect(await statements()).to.deep.equal(['balancing pauses']);
     await site.until(() => site.status().activity !== 'Watching');
     await show('balancing goes on');

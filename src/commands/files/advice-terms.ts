@@ -100,7 +100,7 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
     cooldowns: '`cooldowns` in the file of --state',
     avoidBackupJob:
       'This run migrates nothing because of the backup job: schedule it at another time, unless later runs follow.',
-    ...(!sources.hasPolicy && { addPolicy: `To use a policy, ${howToNamePolicy}.` }),
+    ...(!sources.hasPolicy && { addPolicy: `Such settings belong in a policy: ${howToNamePolicy}.` }),
   };
 }
 
@@ -124,7 +124,7 @@ export function readingTerms(sources: SettingSources): SettingTerms {
     kindSeparator,
     cooldowns,
     containersNever: `the environment does not allow (${restartContainers})`,
-    addPolicy: 'To use a policy, name its file in CSLB_POLICY.',
+    addPolicy: 'Such settings belong in a policy: name its file in CSLB_POLICY.',
   };
 }
 

@@ -77,7 +77,7 @@ export function showHistory(
     );
     const tables = [
       history.length === 0
-        ? emptyHistoryLines(entries, gaps)
+        ? emptyHistoryLines(entries, gaps, period)
         : historyLines(history, entries, tableViewOf(io, style)),
       reboots.length === 0 ? [] : ['', ...rebootLines(reboots, style)],
     ];
@@ -143,13 +143,18 @@ function describeGap(
 }
 
 /** Mentions the migrations in flight, because a user who has just approved a plan expects to see them here. */
-function emptyHistoryLines(entries: readonly ClusterFacts[], gaps: readonly string[]): readonly string[] {
+function emptyHistoryLines(
+  entries: readonly ClusterFacts[],
+  gaps: readonly string[],
+  period: string | undefined,
+): readonly string[] {
   const inFlight = sumBy(
     [...new Set(entries.flatMap(statusesOf))],
     ({ migrations = [] }) => migrations.length,
   );
   const note = `${countOf(inFlight, 'migration')} in flight will be listed here afterwards.`;
-  return present([gaps.length === 0 && 'No migration has ended in this time.', inFlight > 0 && note]);
+  const emptiness = `The history has no migration${period === undefined ? '' : ` from the last ${period}`}.`;
+  return present([gaps.length === 0 && emptiness, inFlight > 0 && note]);
 }
 
 /**

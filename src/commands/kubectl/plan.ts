@@ -207,5 +207,5 @@ function stayingLines(entries: readonly string[], { columns, style }: TableView)
     const [first = '', ...rest] = wrapText(entry, columns - 1, '    ');
     return [first.slice(2), ...rest];
   });
-  return lines.length === 0 ? [] : [style('bold', 'Guests that may not migrate at present'), ...lines];
+  return lines.length === 0 ? [] : [style('bold', 'Guests that cannot migrate at present'), ...lines];
 }

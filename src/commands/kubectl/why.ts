@@ -171,6 +171,6 @@ function describeUnnamed(
     `The current plan does not migrate guest ${vmid}.`,
     findCondition(conditions, 'Balanced')?.message,
     isCut &&
-      `The status names only some of the blocked guests, so run \`cslb why ${vmid}\` to see if it is one.`,
+      `The status lists only some of the blocked guests. To check this guest, run the standalone \`cslb why ${vmid}\`, without kubectl.`,
   ]).join(' ');
 }

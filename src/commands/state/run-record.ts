@@ -186,7 +186,7 @@ export async function readStoredState(
     : `give it its own --state, or set this file aside with \`${commandLine('mv', name, `${name}.${state.uid}`)}\``;
   throw invalidInput(
     `${describeChangeOfIdentity(state.latestIdentity, cluster.identity)}, so ${name} may be another cluster's state, and nothing migrates. ` +
-      `If it is the same cluster, with a new CA, run \`${confirm}\`. If it is another cluster, ${startAfresh}.`,
+      `If it is the same cluster, and only its name or CA has changed, run \`${confirm}\`. If it is another cluster, ${startAfresh}.`,
   );
 }
 

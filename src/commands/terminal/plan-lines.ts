@@ -107,7 +107,7 @@ export function explainedLines<T extends Listed>(
 
 function companionsOf({ companions = [] }: Listed): string | undefined {
   const named = companions.map((guest) => `${GUEST.cell(guest)} ${NAME.cell(guest)}`);
-  return named.length === 0 ? undefined : `HA also moves ${abbreviateList(named)}.`;
+  return named.length === 0 ? undefined : `An HA rule adds ${abbreviateList(named)} to this migration.`;
 }
 
 /**

@@ -49,7 +49,7 @@ export async function adoptUntrackedMigrations(
   if (taskWithoutTarget && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `A migration of guest ${taskWithoutTarget.vmid} is running under the balancer's Proxmox user, and its target node is not known yet (${taskWithoutTarget.upid})`,
+      `Guest ${taskWithoutTarget.vmid} is migrating under the balancer's Proxmox user (${taskWithoutTarget.upid}). The lookup of its target node has no result yet`,
     );
   }
   for (const entry of entries) {

@@ -132,7 +132,7 @@ function evaluateTask(
   if (exitStatus !== undefined) {
     if (restartedOnSource && runsUnlocked(source)) return failedAfterRestart(exitStatus, errorText);
     const locationNote = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
-      ? ` The guest was on its source (${describeStatus(source)}).`
+      ? ` The guest stayed on its source node (${describeStatus(source)}).`
       : '';
     return ended('Failed', `${describeCause(exitStatus, errorText)}${locationNote}`);
   }
@@ -174,7 +174,7 @@ function evaluateHaRequest(
   location: GuestLocation,
   { source, target }: GuestFindings,
 ): Verdict {
-  const { sinceRequestMs, sinceArrivalMs = 0, targetNode, wasStopped } = request;
+  const { sinceRequestMs, sinceArrivalMs = 0, wasStopped } = request;
   if (location === 'Source') return evaluateOnSource(request, source);
   if (location === 'Neither') {
     if (sinceRequestMs < LOST_AFTER_MS) return UNDECIDED;
@@ -182,9 +182,10 @@ function evaluateHaRequest(
   }
   if (sinceArrivalMs < MIN_TIME_ON_TARGET_MS) return UNDECIDED;
   const haState = haStateOf(target);
-  const finalState = wasStopped ? 'as a stopped guest' : `and then ${describeHaState(haState)}`;
-  const detail =
-    haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${finalState}`;
+  const finalState = wasStopped
+    ? '. The guest was stopped already'
+    : `, and then ${describeHaState(haState)}`;
+  const detail = haState === 'started' ? '' : finalState;
   return ended('Succeeded', `Migrated by HA${detail}.${describeLeftLock(target)}`);
 }
 
@@ -198,7 +199,7 @@ function evaluateOnSource(
   if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
-      `HA moved the guest to ${targetNode} and back again, because of an HA rule or because it could not run on ${targetNode}.`,
+      `HA moved the guest to ${targetNode} and back, because of an HA rule or because it could not run there.`,
     );
   if (sinceRequestMs < HA_PICKUP_TIMEOUT_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))
@@ -221,7 +222,7 @@ function evaluateOnSource(
   const cause = errorText === undefined || errorText === exitStatus ? '' : `${asSentence(errorText)} `;
   return ended(
     'Failed',
-    `${cause}HA's migration ended with '${exitStatus ?? 'unknown'}' and the guest is on its source.${describeLeftLock(source)}`,
+    `${cause}HA's migration ended with '${exitStatus ?? 'unknown'}'. The guest stayed on its source node.${describeLeftLock(source)}`,
   );
 }
 
@@ -231,7 +232,7 @@ function haStateOf(reading: GuestReading): string | undefined {
 
 function describeLeftLock(reading: GuestReading): string {
   if (reading.kind === 'Absent' || reading.lock === undefined) return '';
-  return ` It was left locked (${reading.lock}): look at its task log.`;
+  return ` It was left locked (${reading.lock}): check the task log, then unlock it.`;
 }
 
 function describeHaState(haState: string | undefined): string {

@@ -50,8 +50,7 @@ export function evaluateMigration(
 
   const companionList = listVmids(companions);
   const abnormalGuest = endedGuests.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
-  if (abnormalGuest === undefined)
-    return end('Succeeded', `Migrated by HA with ${companionList}, and started on ${target}.`);
+  if (abnormalGuest === undefined) return end('Succeeded', `Migrated by HA, together with ${companionList}.`);
   const outcome = groupOutcome(endedGuests);
   if (outcome === 'Refused') return end(outcome, `With ${companionList}: ${lead.message}`);
   const lostGuests = endedGuests.filter((each) => !onTarget.includes(each) && !onSource.includes(each));
@@ -60,11 +59,20 @@ export function evaluateMigration(
     [source, onSource],
     ['neither node', lostGuests],
   ] as const;
-  const placeTexts = places.flatMap(([node, group]) =>
-    group.length === 0 ? [] : [`Guests on ${node}: ${listVmids(group)}`],
-  );
   const reportedGuest = endedGuests.find((each) => each.outcome === 'Failed') ?? abnormalGuest;
-  return end(outcome, `${placeTexts.join('. ')}. Guest ${reportedGuest.vmid}: ${reportedGuest.message}`);
+  const namedCause = `Guest ${reportedGuest.vmid}: ${reportedGuest.message}`;
+  const [commonNode] = places.find(([, group]) => group.length === endedGuests.length) ?? [];
+  if (commonNode !== undefined) {
+    const cause = reportedGuest === lead ? lead.message : namedCause;
+    return end(
+      outcome,
+      `${cause} Guests ${listVmids(endedGuests)} move together, and ended up on ${commonNode}.`,
+    );
+  }
+  const placeTexts = places.flatMap(([node, group]) =>
+    group.length === 0 ? [] : `${listVmids(group)} on ${node}`,
+  );
+  return end(outcome, `The guests ended up apart: ${placeTexts.join('; ')}. ${namedCause}`);
 }
 
 function listVmids(guests: readonly GuestFindings[]): string {

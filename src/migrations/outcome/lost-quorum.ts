@@ -26,7 +26,7 @@ export function endAfterLostQuorum(
   const lockedGuest = onSource.find(({ lock }) => lock !== undefined);
   const excusedEnd = { ...end, ...(isTransient && { metPassingQuorumLoss: true as const }) };
   if (lockedGuest) {
-    const message = `The quorum was lost during the migration. The guest was on its source (${lockedGuest.status}, locked).`;
+    const message = `The quorum was lost during the migration. The guest stayed on its source node (${lockedGuest.status}, locked).`;
     return { ...excusedEnd, message };
   }
   const wasShutDown = entry.type === 'lxc' && wasRunning(entry) && guests.length > 0;

@@ -18,7 +18,7 @@ export function isLongDowntime(downtime: Downtime | undefined): boolean {
 
 /** Returns the text that is shown instead of a percentage while a migration is not converging. */
 export function describeNotConverging({ allowedDowntime }: Pick<MigrationEntry, 'allowedDowntime'>): string {
-  return `not converging${allowedDowntime === undefined ? '' : ` within the allowed pause of ${allowedDowntime}`}`;
+  return `not converging${allowedDowntime === undefined ? '' : ` within the allowed downtime of ${allowedDowntime}`}`;
 }
 
 /** Describes the progress of an in-flight migration. Returns undefined if the progress is unknown. */

@@ -230,8 +230,8 @@ function afterMove(
   const entriesInForce = entries.filter((each) => isInForce(each, proxmoxTime));
   const entry = maxBy(entriesInForce, ({ until }) => Date.parse(until));
   if (entry === undefined) return undefined;
-  const wayOut = retryPhrase === undefined ? '' : `; to end that now, run ${retryPhrase}`;
-  const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying it${wayOut}`;
+  const wayOut = retryPhrase === undefined ? '' : `; to allow guests now, run ${retryPhrase}`;
+  const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying the node${wayOut}`;
   return { kind: 'GuestHasLeft', node, until: Date.parse(entry.until), reason };
 }
 

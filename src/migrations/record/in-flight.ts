@@ -111,7 +111,7 @@ export function untrackedWait(
   const tasks = untracked.map(({ vmid, upid }) => `guest ${vmid} (${withoutBackticks(upid)})`);
   return {
     reason: 'ForeignMigrations',
-    cause: `Another client is migrating guests as ${withoutBackticks(user)}: ${abbreviateList(tasks, 3)}.`,
+    cause: `Another client is migrating guests with the balancer's own login (${withoutBackticks(user)}): ${abbreviateList(tasks, 3)}.`,
     until: untilEvent(`The ${owner} waits until these migrations have ended.`),
     advice: 'If another operator started them, give each operator a token of its own.',
   };

@@ -131,6 +131,6 @@ export function describeMovedBack(entriesLeftAlone: MovedBack): readonly string[
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
     const expiryTime = entries.map(expiryTimeOf).sort()[0];
     const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : withoutBackticks(user);
-    return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${expiryTime}: exclude them, or make that user's tool ignore their node.`;
+    return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${expiryTime}. Exclude such guests, or make that user's tool ignore which node a guest is on.`;
   });
 }

@@ -124,8 +124,10 @@ function doubtOf(state: HarmedGuest['state'], isLocked: boolean | undefined): st
 }
 
 /** Returns a phrase that says why work has stopped. */
-export function summarizeHarm({ lostTarget, target }: HarmedGuest): string {
-  return lostTarget ? `${target} went down during a migration` : 'a guest was harmed';
+export function summarizeHarm(guest: HarmedGuest): string {
+  return guest.lostTarget
+    ? `${guest.target} went down during a migration`
+    : `guest ${guest.vmid} ${describeHarmState(guest, 'pastPhrase')}`;
 }
 
 function describeLostTarget(guest: HarmedGuest): string {
@@ -179,7 +181,7 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
     case 'Blocked':
       return `It is migrated back once ${source} is online and has room for its disks and its memory, and Proxmox reports its configuration. ${repair}`;
     case 'Forbidden':
-      return `It is not migrated back, because the credentials lack VM.PowerMgmt: ${commands}. ${repair}`;
+      return `The credentials lack VM.PowerMgmt, so move it back by hand: ${commands}. ${repair}`;
     case 'Ended':
       return `If ${source} has room for its disks, ${commands}. ${repair}`;
   }
@@ -192,16 +194,16 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
 function repairAdvice({ vmid, type, state, node, source, target }: HarmedGuest, command: string): string {
   const repair = `\`${command}\` on ${node}`;
   if (type !== 'qemu' || state !== 'Paused' || node !== source)
-    return `Repair the cause, then run ${repair}.`;
+    return `Find and fix the cause, then run ${repair}.`;
   const stop = `\`qm stop ${vmid} --skiplock --migratedfrom ${source}\` on ${target}`;
-  return `Repair the cause, end the VM's leftover process with ${stop}, and then run ${repair}. Any disks that were copied remain on ${target}.`;
+  return `Find and fix the cause, end the VM's leftover process with ${stop}, and then run ${repair}. Any disks that were copied remain on ${target}.`;
 }
 
 /** What balancing does after a possible harm. `Omitted` is for a message whose context says that already. */
 type HarmOutlook = 'GoesOn' | 'Pauses' | 'Omitted';
 
 const OUTLOOKS: Readonly<Record<HarmOutlook, string>> = {
-  GoesOn: 'The migration may not be the cause, so balancing goes on, but tries one guest first.',
+  GoesOn: 'The migration may not be the cause, so balancing goes on, beginning with one trial migration.',
   Pauses: 'The migration may not be the cause. Balancing pauses while the other migrated guests are checked.',
   Omitted: 'The migration may not be the cause.',
 };
@@ -209,11 +211,11 @@ const OUTLOOKS: Readonly<Record<HarmOutlook, string>> = {
 /** Says what has happened to a guest that may have done it itself. */
 export function describePossibleHarm(guest: HarmedGuest, outlook: HarmOutlook = 'GoesOn'): string {
   const command = repairCommand(guest);
-  const check = guest.state === 'Frozen' ? 'If its console shows that it hangs' : 'If it should run';
+  const check = guest.state === 'Frozen' ? 'hangs at its console' : 'should be running';
   return present([
     describeFate(guest),
     OUTLOOKS[outlook],
-    command && `${check}, run \`${command}\` on ${guest.node}.`,
+    command && `If guest ${guest.vmid} ${check}, run \`${command}\` on ${guest.node}.`,
   ]).join(' ');
 }
 
@@ -255,10 +257,10 @@ export function harmWait(guests: readonly HarmedGuest[], acceptCommand: string):
     ...fittingTexts,
     otherVmids.length > 0 && `Also harmed: ${abbreviateList(otherVmids)}.`,
     guests.every((guest) => harmStateOf(guest) === 'RunsElsewhere')
-      ? 'This maintenance waits meanwhile.'
-      : 'No migration or reboot starts meanwhile.',
+      ? 'Until this is resolved, this maintenance waits.'
+      : 'Until this is resolved, no migration or node reboot starts.',
   ]).join(' ');
-  const advice = `To accept this and go on: \`${acceptCommand}\`.`;
+  const advice = `To go on anyway: \`${acceptCommand}\`.`;
   return { reason: 'GuestHarmed', cause, advice, stalled: true };
 }
 

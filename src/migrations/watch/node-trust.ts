@@ -131,7 +131,7 @@ export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retr
     const reason = noGuestsReasonOf(record, node, inventory.proxmoxTime);
     if (!reason) return undefined;
     const remedies = present([reason.remedy, retryPhrase && `run ${retryPhrase}`]).join(', or ');
-    return `receives no guests for up to a day, because ${reason.cause}; to end that, ${remedies}`;
+    return `receives no guests for up to a day, because ${reason.cause}; to allow guests again once the cause is fixed, ${remedies}`;
   });
   return { ...inventory, cluster };
 }
@@ -145,7 +145,7 @@ interface NoGuestsReason {
 function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): NoGuestsReason | undefined {
   const incidents = incidentsSinceRepair(record, node, now);
   const vmidsOf = (list: readonly Incident[]) => abbreviateList(list.map(({ vmid }) => vmid));
-  const remedy = 'reboot the node after its repair';
+  const remedy = 'reboot the node';
   const outage = incidents.findLast(({ nodeWentDown }) => nodeWentDown);
   if (outage) {
     const ownBootUntil = Date.parse(outage.time) + OWN_BOOT_WITHIN_MS;

@@ -28,9 +28,9 @@ export function fateOfRecords(
   throw new OperatorError(
     'ClusterChanged',
     `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Correct the endpoints if they are wrong. ` +
-      `If it is the same cluster, with a new CA, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
-      `If it is another cluster, delete any NodeMaintenance, and run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`. ` +
-      'That discards the history and the harmed guests, and lets your policies act on the other cluster.',
+      `If it is the same cluster, and only its name or CA has changed, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
+      `If your policies should act on another cluster, delete any NodeMaintenance, and run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`. ` +
+      'That clears the history and the list of harmed guests.',
   );
 }
 
@@ -54,7 +54,7 @@ export function rejectForeignWork(
   throw new OperatorError(
     'ClusterChanged',
     `${describeChangeOfIdentity(work.identity, cluster.identity)}, and ${work.clause} in the former one. ` +
-      `If it is the same cluster, with a new CA, run \`${command}\`. ` +
+      `If it is the same cluster, and only its name or CA has changed, run \`${command}\`. ` +
       `If it is another cluster, point PveCluster '${name}' back, or delete this ${kind} and create it again.`,
   );
 }

@@ -15,7 +15,7 @@ const TITLES: Readonly<Record<string, string>> = {
   Unreachable: 'Proxmox VE is unreachable',
   NotQuorate: 'The cluster has no quorum',
   Unauthorized: 'Proxmox VE rejects the credentials',
-  GuestHarmed: 'A guest was harmed',
+  GuestHarmed: 'A guest needs attention',
   MigrationsFailing: 'Migrations keep failing',
   MigrationsOverdue: 'A migration is overdue',
 } satisfies Partial<Record<Reason, string>>;
@@ -25,7 +25,7 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
   const clusterProblems = notReady(
     cluster?.status?.conditions,
     'ClusterNotReady',
-    'The cluster is not usable',
+    'The balancer cannot use the cluster',
   );
   const cause = findCondition(cluster?.status?.conditions, 'Ready')?.reason;
   // If the PveCluster is not ready or lists harmed guests, its policies and maintenances fail too. Report only the cluster's
@@ -117,7 +117,11 @@ function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFact
 
 function brokenRules({ status = {} }: PolicyFacts): readonly ProblemView[] {
   const stalled = findCondition(status.conditions, 'Stalled');
-  const broken = { kind: 'RuleBroken', severity: 'Warning', title: 'Placement rules are broken' } as const;
+  const broken = {
+    kind: 'RuleBroken',
+    severity: 'Warning',
+    title: 'Guests violate placement rules',
+  } as const;
   const violations = status.evaluation?.violations;
   const listed = violations === undefined ? [] : [{ ...broken, message: violations }];
   if (stalled?.reason === 'RuleConflict')

@@ -31,7 +31,7 @@ function harmedGuests({ cluster, commands }: ClusterFacts): readonly ProblemView
   const [first] = guests;
   if (!cluster || !first) return [];
   const harmed =
-    guests.length === 1 ? `Guest ${guestLabel(first)} was harmed` : `${guests.length} guests were harmed`;
+    guests.length === 1 ? `${guestLabel(first)} needs attention` : `${guests.length} guests need attention`;
   const title = first.lostTarget ? summarizeHarm(first) : harmed;
   const message = describeHarm(guests, acceptCommandFor(guests, cluster, commands));
   return [{ kind: 'GuestHarmed', severity: 'Critical', title, message, since: first.harmTime }];
@@ -41,12 +41,12 @@ function possiblyHarmedGuests({ cluster, policy, commands }: ClusterFacts): read
   const guests = cluster?.status?.possiblyHarmedGuests ?? [];
   const newest = guests.at(-1);
   if (!cluster || !newest) return [];
-  const subject = guests.length === 1 ? `Guest ${guestLabel(newest)}` : `${guests.length} guests`;
+  const subject = guests.length === 1 ? guestLabel(newest) : `${guests.length} guests`;
   const outlook = balancingPausedUntil(cluster.status ?? {}) === undefined ? 'GoesOn' : 'Pauses';
   // A policy that has seen the pause says itself how long that lasts.
   const isSaid = policy?.status?.activity === 'Watching';
   const message = `${describePossiblyHarmed(guests, isSaid ? 'Omitted' : outlook)} To dismiss this: \`${acceptCommandFor(guests, cluster, commands)}\`.`;
-  const title = `${subject} may have been harmed`;
+  const title = `${subject} may need attention`;
   return [{ kind: 'GuestPossiblyHarmed', severity: 'Warning', title, message, since: newest.harmTime }];
 }
 

@@ -97,7 +97,8 @@ export function withConfirmedChange<T extends KnownCluster>(cluster: T, change: 
 /** Returns a clause that says how a cluster differs from the stored one. */
 export function describeChangeOfIdentity(stored: string, identity: string): string {
   const name = nameIn(identity);
-  if (name !== nameIn(stored)) return `The cluster is named '${name}', but was '${nameIn(stored)}'`;
+  if (name !== nameIn(stored))
+    return `The cluster now reports the name '${name}' instead of '${nameIn(stored)}'`;
   return `The cluster '${name}' ${keyIn(identity) ? 'has another CA than before' : 'no longer reports its CA'}`;
 }
 

@@ -122,7 +122,7 @@ function untrustedError(
     return new EndpointError(
       'CertificateUntrusted',
       `The certificate of ${endpoint} has the SHA-256 fingerprint ${pinned.fingerprint}, which ${settings.names.fingerprints} does not list.`,
-      'If `pvenode cert info` on that node shows the same fingerprint, the certificate was renewed: add the new fingerprint there.',
+      `If \`pvenode cert info\` on that node shows the same fingerprint, the certificate was renewed: add the fingerprint to ${settings.names.fingerprints}.`,
     );
   }
   const code = codeOf(error);

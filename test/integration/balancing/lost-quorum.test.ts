@@ -132,7 +132,7 @@ describe('a VM that is left paused by its live migration', () => {
         `${staleProcessOn}: qm stop ${vmid} --skiplock --migratedfrom pve1`,
         `pve1: qm unlock ${vmid} && qm resume ${vmid}`,
       ]);
-      expect(site.ready()).to.include('To accept this and go on');
+      expect(site.ready()).to.include('To go on anyway');
       const [entry] = site.status().history ?? [];
       expect(entry).to.include({ vmid, outcome: 'Failed' }).and.not.have.property('downtime');
       expect(entry?.message).to.include('quorum');

@@ -55,7 +55,7 @@ describe('cslb balance', () => {
       const { stderr, downtimeSeconds } = await migrate({ ...traits, hotMemory: '2Gi' });
       expect(downtimeSeconds).to.be.above(1);
       expect(stderr)
-        .to.include('not converging within the allowed pause of 1.6s')
+        .to.include('not converging within the allowed downtime of 1.6s')
         .and.include(`paused the VM for ${downtimeSeconds}s`)
         .and.not.include('100%');
     });

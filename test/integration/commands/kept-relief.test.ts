@@ -66,7 +66,7 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       .to.include('keeps a relief of pve1 for its window')
       .and.include(`qemu/${planned[0]} 'vm-${planned[0]}' to pve`)
       .and.include('at most the kept relief would run')
-      .and.not.include('nothing would be migrated');
+      .and.not.match(/nothing would be migrated|no suitable migration was found/);
     expect(await balance('--dry-run')).to.deep.include({ planned, moved: [] });
     expect(await balance())
       .to.deep.include({ planned })

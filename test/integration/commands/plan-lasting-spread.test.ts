@@ -20,7 +20,7 @@ describe('cslb plan for a spread that no placement can end', () => {
   }
 
   it('swaps no equal VMs on Proxmox VE 8', async () => {
-    expect(await plan(equalVms())).to.include('nothing would be migrated');
+    expect(await plan(equalVms())).to.include('no suitable migration was found');
   });
 
   it('names the one busy VM although the other guests are containers, which may not move', async () => {

@@ -67,7 +67,7 @@ describe("the home lab guide's crontab line", () => {
           const configFile = join(labs.folder, '.config/cslb/config.yaml');
           writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(/^policy:.*\n/m, ''));
         },
-        /raise relieveAbove in the policy [^.]*\. To use a policy, write its absolute path as `policy: FILE`/,
+        /raise relieveAbove in the policy [^.]*\. Such settings belong in a policy: write its absolute path as `policy: FILE`/,
       ],
     };
     for (const [cause, [guests, prepare, remedy]] of Object.entries(CAUSES))

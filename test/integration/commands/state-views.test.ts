@@ -72,7 +72,7 @@ describe('cslb status, history and why', () => {
     expect(await text(site, 'status')).to.match(
       /lab is not balanced.*cannot leave pve3.*containers: Restart/,
     );
-    expect(await text(site, 'history', '--since', '7d')).to.match(/Total: \d+ migrations, 1 failed/);
+    expect(await text(site, 'history', '--since', '7d')).to.match(/Total: \d+ migrations \(1 failed\)/);
   });
 
   it('show the present loads and the totals right after a run', async () => {
@@ -90,10 +90,12 @@ describe('cslb status, history and why', () => {
     expect(totals.copiedMemoryBytes).to.be.closeTo(count * 4_900 * MIB, count * 100 * MIB);
     expect(totals.downtimeSeconds).to.be.within(0.001, 1);
     expect(await text(site, 'history', '--since', '7d')).to.match(
-      /The record is shorter than this period.*Total: \d migrations, 0 failed, \d+ms of downtime, \S+Gi of memory copied/,
+      /The record is shorter than this period.*Total: \d migrations \(0 failed\), \d+ms of downtime, \S+Gi of memory copied/,
     );
     await site.advance(2 * HOUR_MS);
-    expect(await text(site, 'history', '--since', '1h')).to.equal('No migration has ended in this time. ');
+    expect(await text(site, 'history', '--since', '1h')).to.equal(
+      'The history has no migration from the last 1h. ',
+    );
   });
 
   it('answer before any run, and why agrees with cslb plan', async () => {
@@ -206,7 +208,7 @@ describe('cslb status, history and why', () => {
     await site.mailsDuring(8 * 24, 24);
     for (const options of [[], ['--policy', site.policyFile]]) {
       const history = (period: string) => text(site, 'history', '--since', period, ...options);
-      expect(await history('6d')).to.equal('No migration has ended in this time. ');
+      expect(await history('6d')).to.equal('The history has no migration from the last 6d. ');
       expect(await history('9d')).to.include('The record is shorter');
     }
   });
@@ -215,7 +217,7 @@ describe('cslb status, history and why', () => {
     const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2], LOCAL_CONTAINER) });
     await site.run(['reboot', 'pve1', '--yes', '--restart-containers', '--copy-local-disks']);
     expect(await text(site, 'history')).to.match(
-      /Total: 2 migrations, 0 failed, at least \d+s of downtime\. The downtime of 1 reboot is unknown\. Copied disks are not counted\. $/,
+      /Total: 2 migrations \(0 failed\), at least \d+s of downtime\. The downtime of 1 reboot is unknown\. $/,
     );
   });
 

@@ -195,7 +195,7 @@ describe('when a target panics between two runs, cslb balance', () => {
     const laterRun = await run(lab);
     expect(laterRun.code).to.equal(0);
     expect(laterRun.stdout.replaceAll(/\s+/g, ' '))
-      .to.contain('to end that, reboot the node after its repair')
+      .to.contain('once the cause is fixed, reboot the node')
       .and.not.contain('retry-nodes');
 
     // The guest's load on pve1 gives the next plans a reason to fill pve3.

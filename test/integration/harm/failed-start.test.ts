@@ -76,7 +76,7 @@ describe('a policy whose container does not start on its target', () => {
     site.control.panic('pve2');
     await site.pass(20);
     expect(site.down()).not.to.include(101);
-    expect(site.ready()).to.contain('No migration or reboot starts meanwhile.');
+    expect(site.ready()).to.contain('Until this is resolved, no migration or node reboot starts.');
   });
 });
 
@@ -89,7 +89,7 @@ describe('a rolling reboot whose container has gone back to another node', () =>
     site.maintain({ action: 'Reboot', nodes: ['*'], onlyIf: 'Always', ...RESTART });
     await site.until(() => site.failedStarts(101) > 0);
     await site.pass(15);
-    expect(site.condition('Stalled')?.message).to.contain('This maintenance waits meanwhile.');
+    expect(site.condition('Stalled')?.message).to.contain('Until this is resolved, this maintenance waits.');
     expect(site.maintenance().node).to.equal(undefined);
     await site.passWithoutOperator(2 * DAY_MINUTES);
     await site.pass(15);
@@ -107,7 +107,10 @@ describe('a container whose way back Proxmox refuses', () => {
     site.control.failStarts('pve2');
     site.maintain({ action: 'Drain', nodes: ['pve1'], ...RESTART });
     await site.pass(10);
-    for (const outlook of ['It is migrated back once Proxmox allows that.', 'Repair the cause, then run']) {
+    for (const outlook of [
+      'It is migrated back once Proxmox allows that.',
+      'Find and fix the cause, then run',
+    ]) {
       expect(site.condition('Stalled')?.message)
         .to.match(/does not let it go back to pve1: .*upgrade its packages .*9\.2\.33/)
         .and.contain(outlook)

@@ -36,7 +36,7 @@ describe("a drain after a policy's failed migrations", function () {
     site.proxmox.control.failNextMigration(site.failedVmid, 'migration problems');
     const ready = site.addMaintenance(DRAIN);
     await site.until(() => ready()?.includes('The next attempt is at') === true);
-    expect(ready()).to.include('The guest was on its source').and.not.include('The guest is');
+    expect(ready()).to.include('The guest stayed on its source node').and.not.include('The guest is');
     await site.complete();
     const [, own, retry] = site.migrations.filter(({ vmid }) => vmid === site.failedVmid);
     expect((retry?.time ?? 0) - (own?.time ?? 0)).to.be.within(600_000, 720_000);

@@ -7,7 +7,7 @@ import { container, ordinaryCluster, vm } from '../../support/maintenance/ordina
 
 const RETURN = { action: 'Return' };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always', afterwards: 'Return' };
-const STAYS = /stays|may not migrate|[Nn]o other node/;
+const STAYS = /stays|cannot migrate at present|[Nn]o other node/;
 
 describe('the views of a maintenance', function () {
   this.timeout(180_000);

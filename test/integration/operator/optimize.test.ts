@@ -159,7 +159,7 @@ describe('the operator with the strategy Optimize', () => {
     expect(history[0]).to.deep.include({
       vmid: 102,
       outcome: 'Succeeded',
-      message: `Migrated by HA with 103, 104, and started on ${target}.`,
+      message: `Migrated by HA, together with 103, 104.`,
       companions: [
         { vmid: 103, type: 'qemu', name: 'guest-103' },
         { vmid: 104, type: 'lxc', name: 'guest-104' },

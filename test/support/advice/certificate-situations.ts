@@ -107,8 +107,7 @@ export const renewedPin = operatorSituation(
   {
     'with the printed fingerprint': (user, { editSecret }) =>
       editSecret({
-        [user.reads(/which the key `(\w+)` .* add the new fingerprint there/)]:
-          user.reads(/fingerprint ([\dA-F:]+)/),
+        [user.reads(/add the fingerprint to the key `(\w+)`/)]: user.reads(/fingerprint ([\dA-F:]+)/),
       }),
   },
 );

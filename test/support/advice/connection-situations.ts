@@ -134,11 +134,11 @@ export const duplicateCluster = operatorSituation(
   },
   {
     async 'once it is created again for the older PveCluster'(user, world) {
-      await createPolicyAgain(world, user.reads(/PveCluster 'proxmox\/(\w+)' is older.* Create .* again/));
+      await createPolicyAgain(world, user.reads(/older PveCluster 'proxmox\/(\w+)'.* create .* again/));
       await world.remove(PVE_CLUSTERS, 'twin');
     },
     async 'once the older PveCluster is deleted'(user, world) {
-      await world.remove(PVE_CLUSTERS, user.reads(/PveCluster 'proxmox\/(\w+)' is older.* delete the older/));
+      await world.remove(PVE_CLUSTERS, user.reads(/Either delete 'proxmox\/(\w+)'/));
     },
   },
 );

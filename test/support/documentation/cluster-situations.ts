@@ -25,7 +25,7 @@ const PROBE: ClusterProbe = {
 
 function probed(changes: Partial<ClusterProbe>, older?: string, warnings: Partial<Warnings> = {}) {
   const probe = { ...PROBE, ...changes };
-  return probedConditions(probe, clusterProblemOf(probe, older), {
+  return probedConditions(probe, clusterProblemOf('lab', probe, older), {
     unverified: false,
     unbound: undefined,
     ...warnings,

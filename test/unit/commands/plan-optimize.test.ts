@@ -75,7 +75,7 @@ describe('cslb plan', () => {
       snapshot = { responses };
       const { stdout } = await optimized('100%', { drainNodes: ['pve01'] });
       expect(stdout.replaceAll(/\s+/g, ' ')).to.contain(
-        `HA also moves qemu/${companion.vmid} ${other.name}.`,
+        `An HA rule adds qemu/${companion.vmid} ${other.name} to this migration.`,
       );
       const json = JSON.parse(
         (await optimized('100%', { drainNodes: ['pve01'] }, '--output', 'json')).stdout,
@@ -89,7 +89,7 @@ describe('cslb plan', () => {
     it('blames no even load for a node that the cluster does not have', async () => {
       const { stdout } = await optimized('100%', { drainNodes: ['pve99'] });
       const text = unwrapped(stdout);
-      expect(text).to.match(/ Not as required: spread .*, tolerance 100%; nothing would be migrated\./);
+      expect(text).to.match(/ Not as required: spread .*, tolerance 100%; no suitable migration was found\./);
       expect(text).to.contain('drainNodes has nodes that are not in the cluster: pve99.');
     });
 

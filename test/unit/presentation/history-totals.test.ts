@@ -36,25 +36,29 @@ describe('the downtime in the totals of the history', () => {
   const restart = migration({ ...CONTAINER, downtime: '72s' });
   const failure = migration({ ...CONTAINER, outcome: 'Failed' });
   const texts: readonly (readonly [readonly HistoryEntry[], number, string])[] = [
-    [[restart], 0, '1 migration, 0 failed, 1m12s of downtime.'],
-    [[migration({ downtime: '45ms' })], 0, '1 migration, 0 failed, 45ms of downtime, 4Gi of memory copied.'],
-    [[migration({ outcome: 'Refused' })], 0, '1 migration, 1 failed, 0ms of downtime.'],
-    [[failure], 0, '1 migration, 1 failed. The downtime of 1 migration is unknown.'],
+    [[restart], 0, '1 migration (0 failed), 1m12s of downtime.'],
+    [
+      [migration({ downtime: '45ms' })],
+      0,
+      '1 migration (0 failed), 45ms of downtime, 4Gi of memory copied (disks are not counted).',
+    ],
+    [[migration({ outcome: 'Refused' })], 0, '1 migration (1 failed), 0ms of downtime.'],
+    [[failure], 0, '1 migration (1 failed). The downtime of 1 migration is unknown.'],
     [
       [restart],
       2,
-      '1 migration, 0 failed, at least 1m12s of downtime. The downtime of 2 reboots is unknown.',
+      '1 migration (0 failed), at least 1m12s of downtime. The downtime of 2 reboots is unknown.',
     ],
     [
       [restart, failure],
       1,
-      '2 migrations, 1 failed, at least 1m12s of downtime. The downtime of 1 migration and 1 reboot is unknown.',
+      '2 migrations (1 failed), at least 1m12s of downtime. The downtime of 1 migration and 1 reboot is unknown.',
     ],
   ];
   for (const [entries, reboots, text] of texts)
     it(`reads: ${text}`, () => {
       expect(describeTotals(totalHistory(entries, reboots, [], 0, NOW), reboots)).to.deep.equal([
-        `Total: ${text} Copied disks are not counted.`,
+        `Total: ${text}`,
       ]);
     });
 

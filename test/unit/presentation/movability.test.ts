@@ -79,7 +79,7 @@ describe('what can move, according to the operator', () => {
       for (const vmid of [100, 101, 102, 103]) proxmox.uncached.add(vmid);
     });
     expect(viewOf(world).movability).to.match(
-      /^6 to 8 of 10 running guests can move\. 2 containers need at least .*; 2 were not examined\.$/,
+      /^At least 6 of 10 running guests can move\. 2 containers need at least .*; 2 were not examined\.$/,
     );
   });
 
@@ -95,7 +95,8 @@ describe('what can move, according to the operator', () => {
     const lacksTarget = () =>
       (viewOf(world).blocked ?? []).some(({ reason }) => reason === 'TargetUnavailable');
     expect(await world.run(180 * MINUTE, lacksTarget)).to.equal(true);
-    const sentence = '10 of 10 running guests can move once a target accepts them.';
+    const sentence =
+      '10 of 10 running guests can move, but must wait while their target nodes are unavailable.';
     expect(viewOf(world).movability).to.equal(sentence);
     expect(await outputOf(world, 'status --verbose')).to.include(sentence);
   });
@@ -124,7 +125,7 @@ describe('what can move, according to the operator', () => {
     expect(await outputOf(world, 'plan'))
       .to.include('None of 10 running guests can move.')
       .and.include('To let 10 guests move, set `migration.containers: Restart`')
-      .and.match(/Guests that may not migrate at present\s+Guest \d+ \(ContainerNeedsRestart\)/)
+      .and.match(/Guests that cannot migrate at present\s+Guest \d+ \(ContainerNeedsRestart\)/)
       .and.not.include(RESTART);
   });
 

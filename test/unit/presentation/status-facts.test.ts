@@ -49,7 +49,7 @@ describe('a broken required rule under Cslb', () => {
     await world.run(MINUTE);
     expect(viewOf(world).problems.map(({ title }) => title)).to.include.members([
       'The required placement cannot be met',
-      'Placement rules are broken',
+      'Guests violate placement rules',
     ]);
   });
 

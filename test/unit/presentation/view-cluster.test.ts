@@ -59,13 +59,13 @@ describe('what the web UI reports about a cluster', () => {
     ['Paused', 'lab is not balanced.', { conditions: UNEVEN, activity: 'OutsideWindow' }],
     [
       'Paused',
-      'lab is not balanced, and Optimize finds no migration that helps.',
+      'lab is not balanced, and the strategy Optimize finds no migration that helps.',
       { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
       { strategy: 'Optimize' },
     ],
     [
       'Paused',
-      'lab is not balanced, and Cslb finds no migration that helps.',
+      'lab is not balanced, and the strategy Cslb finds no migration that helps.',
       { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
     ],
     [

@@ -3,7 +3,7 @@ import type { ClusterFacts } from '../../../presentation/cluster-facts.ts';
 import { describeStop, summarizeCluster } from '../../../presentation/cluster-headline.ts';
 import { isOutdated, type ProblemView } from '../../../presentation/cluster-view.ts';
 import { readyMessage } from '../../../presentation/readiness.ts';
-import { lastingSince, nextEvaluation } from '../../../presentation/relative-time.ts';
+import { ageOf, nextEvaluation } from '../../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../../presentation/strategy-advice.ts';
 import { isMaintaining } from '../../../presentation/view-maintenance.ts';
 import { printable } from '../../terminal/table.ts';
@@ -25,7 +25,11 @@ export function verdictLines(facts: ClusterFacts, request: ViewInput, messageOf 
   // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
   // An overdue evaluation is still shown.
   const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
-  const nextNote = next ? nextEvaluation(next, now) : '';
+  const isPostponed = !isStale && Date.parse(next ?? '') < now && facts.policy?.status?.migrations?.length;
+  const dueNote = next ? nextEvaluation(next, now) : '';
+  const nextNote = isPostponed
+    ? 'The next evaluation waits until the migrations in flight have ended.'
+    : dueNote;
   // A message without a final period ends with a command, which nothing may follow on its line.
   const activity = why.endsWith('.') ? [`${why} ${nextNote}`.trim()] : [why, nextNote].filter(Boolean);
   const movabilityLines = movability ? wrap(movability) : [];
@@ -59,9 +63,10 @@ export function problemLines(
   problems: readonly ProblemView[],
   { io, style, wrap }: ViewInput,
 ): readonly string[] {
-  return problems.flatMap(({ severity, title, message, since }) => {
-    const age = since === undefined ? '' : ` (${lastingSince(since, io.clock.now())})`;
-    return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>
+  return problems.flatMap(({ kind, severity, title, message, since }) => {
+    const age = since && ageOf(since, io.clock.now());
+    const note = kind === 'Stale' ? ` (for ${age})` : ` (noticed ${age} ago)`;
+    return wrap(`${severity}: ${title}${age ? note : ''}. ${message}`).map((line) =>
       style(severity === 'Critical' ? 'red' : 'yellow', line),
     );
   });

@@ -30,14 +30,18 @@ interface ClusterProblem {
   readonly message: string;
 }
 
-export function clusterProblemOf(probe: ClusterProbe, older: string | undefined): ClusterProblem | undefined {
+export function clusterProblemOf(
+  name: string,
+  probe: ClusterProbe,
+  older: string | undefined,
+): ClusterProblem | undefined {
   if (probe.missingPrivileges.length > 0) {
     return { reason: 'Forbidden', message: describeMissing(probe.missingPrivileges) };
   }
   if (older !== undefined) {
     return {
       reason: 'DuplicateCluster',
-      message: `PveCluster '${older}' is older and points to the same physical cluster, so the operator uses that one. Create your policies again with that spec.clusterRef, and delete this PveCluster. Or delete the older PveCluster.`,
+      message: `PveCluster '${name}' is ignored, because the older PveCluster '${older}' points to the same Proxmox cluster. Either delete '${older}', or delete '${name}' and create its policies again for the older one.`,
     };
   }
   return probe.quorate

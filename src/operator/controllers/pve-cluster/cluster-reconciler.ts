@@ -185,7 +185,11 @@ async function probe(
   const offline = offlineNodes.slice(0, MAX_OFFLINE_NODES);
   const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
   const tokenExpiresAt = await proxmox.readTokenExpiry(probe.proxmoxTime, signal);
-  const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, services.caches.clusters.list()));
+  const problem = clusterProblemOf(
+    cluster.metadata.name,
+    probe,
+    olderDuplicate(cluster, probe, services.caches.clusters.list()),
+  );
   const { namespace, name, uid, generation = 0 } = cluster.metadata;
   const reachable = { identity, identityProven, formerIdentities, proxmox };
   const { activeEndpoint } = proxmox;

@@ -123,7 +123,7 @@ describe('kubectl cslb, asked about past migrations:', () => {
     server.put(demoMaintenance({ history: [endedEntry(200, { endTime: minutesAgo(600) })] }));
     for (const line of ['history', 'history --since 1h', 'history -o json'])
       expect(await output(line)).to.include(warning);
-    expect(await output('history --since 20m')).to.equal('No migration has ended in this time. ');
+    expect(await output('history --since 20m')).to.equal('The history has no migration from the last 20m. ');
     server.put(
       policyWith({ history: [MIGRATION], totals: { succeeded: 1, failed: 0 } }, { historyLimit: 1 }),
     );

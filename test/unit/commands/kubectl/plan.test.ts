@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { APPROVE } from '../../../../src/api/resource.ts';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
@@ -37,7 +38,7 @@ describe('kubectl cslb plan', () => {
     ['awaits approval', {}, 'Approve it with: '],
     ['is a dry run', { mode: 'DryRun' }, 'To migrate guests, set '],
     ['is running', { mode: 'Automatic' }, '1 migration in flight'],
-    ['is suspended', { suspend: true }, 'until it is resumed'],
+    ['is on hold: the policy is suspended', { suspend: true }, 'until it is resumed'],
     ['is on hold', { mode: 'Automatic', stabilization: { window: '1h' } }, 'if the imbalance lasts until'],
   ] as const) {
     it(`has three lines above the table of a plan that ${state}, and the rest below`, async () => {
@@ -48,6 +49,37 @@ describe('kubectl cslb plan', () => {
       expect(below)
         .to.include(remark)
         .and.not.match(/tolerance|Plan \d|dry run/);
+    });
+  }
+
+  for (const [outcome, state] of [
+    ['Succeeded', 'has been carried out'],
+    ['Failed', 'has ended with a failed migration'],
+    ['Superseded', 'has ended'],
+  ] as const) {
+    it(`says that a plan ${state} if its migration has the outcome ${outcome}`, async () => {
+      const world = await evaluated({ mode: 'Automatic', maxMigrations: 1 });
+      while (world.policy().status?.activity !== 'Settling') await world.run(1_000);
+      const policy = world.policy();
+      const history = (policy.status?.history ?? []).map((entry) => ({ ...entry, outcome }));
+      const { above } = await shownPlan(world, { ...policy, status: { ...policy.status, history } });
+      expect(above.join(' ')).to.include(`for lab ${state} (made`);
+    });
+  }
+
+  for (const mode of ['Automatic', 'DryRun']) {
+    const isMigrating = mode === 'Automatic';
+    it(`${isMigrating ? 'explains' : 'does not explain'} a late evaluation by migrations in the mode ${mode}`, async () => {
+      const world = await evaluated({ mode });
+      const policy = world.policy();
+      const nextEvaluationTime = formatTime(world.clock.now() - 5_000);
+      const { below } = await shownPlan(world, {
+        ...policy,
+        status: { ...policy.status, nextEvaluationTime },
+      });
+      expect(below).to.include(
+        `The next evaluation ${isMigrating ? 'waits until the migrations' : 'was due'}`,
+      );
     });
   }
 

@@ -117,12 +117,12 @@ const CASES: readonly (readonly [situation: string, objects: readonly Stored[], 
   [
     'a broken rule under Optimize',
     [policyWith({ imbalance: { tolerance: '20.0%', unmet: 1 } })],
-    'Placement rules are broken',
+    'Guests violate placement rules',
   ],
   [
     'a broken rule under Cslb',
     [policyWith({ evaluation: { result: 'Balanced', violations: String(VIOLATION) } })],
-    'Placement rules are broken',
+    'Guests violate placement rules',
   ],
   [
     'an undecided failover check',

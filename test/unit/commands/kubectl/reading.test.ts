@@ -141,12 +141,15 @@ describe('kubectl cslb', () => {
       ['105', 'because Proxmox HA moves it along with guest 104'],
       [
         '110',
-        'Guest 110 may not migrate at present (Locked): It is locked, for example by a backup or a snapshot. Wait, or remove',
+        'Guest 110 cannot migrate at present (Locked): It is locked, for example by a backup or a snapshot. Wait, or remove',
       ],
       ['120', 'is left alone until 01:00 UTC (in 1h), because its last 2 migrations failed.'],
       ['121', 'from pve1 to pve2, ended 2h ago (Failed): No bridge vmbr7.'],
       ['130', 'Guest 130 is migrating from pve1 to pve2 (Running, 40%).'],
-      ['999', 'The status names only some of the blocked guests, so run `cslb why 999` to see if it is one.'],
+      [
+        '999',
+        'The status lists only some of the blocked guests. To check this guest, run the standalone `cslb why 999`, without kubectl.',
+      ],
     ] as const) {
       it(`explains guest ${vmid}`, async () => {
         const { stdout } = await run('why', vmid);
@@ -175,11 +178,20 @@ describe('kubectl cslb', () => {
       });
     }
 
+    for (const state of ['Running', 'Overdue'] as const) {
+      it(`${state === 'Overdue' ? 'points' : 'does not point'} to the task of a migration that is ${state}`, async () => {
+        const migrations = [runningEntry(130, { state })];
+        server.put({ ...inNamespace('proxmox'), status: { ...STATUS, migrations } });
+        const text = (await run('why', '130')).stdout.replaceAll('\n', ' ');
+        expect(text.includes('exceeded its timeout: check its task on pve1.')).to.equal(state === 'Overdue');
+      });
+    }
+
     it('reports that a migration does not converge', async () => {
       const migrations = [{ ...runningEntry(130), notConverging: true, allowedDowntime: '12.8s' }];
       server.put({ ...inNamespace('proxmox'), status: { ...STATUS, migrations } });
       expect((await run('why', '130')).stdout.replaceAll('\n', ' ')).to.include(
-        'not converging within the allowed pause of 12.8s',
+        'not converging within the allowed downtime of 12.8s',
       );
     });
 
@@ -296,7 +308,7 @@ describe('kubectl cslb', () => {
       it('uses only the status if the user may not read them', async () => {
         server.forbid(/guestreports/);
         const { stdout } = await run('why', '110');
-        expect(stdout).to.include('Guest 110 may not migrate at present (Locked)');
+        expect(stdout).to.include('Guest 110 cannot migrate at present (Locked)');
       });
     });
 
@@ -312,7 +324,7 @@ describe('kubectl cslb', () => {
 
     expect(stdout).to.include('Plan 1-31fe5a8bf287 for lab awaits approval (made 3m ago).');
     expect(stdout).to.match(
-      /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. HA\n +also moves qemu\/105 db-log\.\n/,
+      /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. An\n +HA rule adds qemu\/105 db-log to\n +this migration\.\n/,
     );
     expect(stdout).to.include('kubectl cslb approve lab --namespace proxmox').and.to.include('--plan 1-31fe');
     expect(stdout).to.include('  Guest 110 (Locked): It is locked');
@@ -325,7 +337,7 @@ describe('kubectl cslb', () => {
     const all = await run('history');
 
     expect(recent.stdout).to.match(
-      /2026-01-07 22:00 +qemu\/121 .*Failed\n +No bridge vmbr7\.\n\nTotal: 1 migration, 1 failed\. /,
+      /2026-01-07 22:00 +qemu\/121 .*Failed\n +No bridge vmbr7\.\n\nTotal: 1 migration \(1 failed\)\. /,
     );
     expect(recent.stdout).to.not.include('qemu/120');
     expect(all.stdout).to.match(/qemu\/120 .*\n.*qemu\/121 /);
@@ -335,7 +347,7 @@ describe('kubectl cslb', () => {
   it('mentions the migration in flight if the history is empty', async () => {
     server.put({ ...inNamespace('proxmox'), status: { ...STATUS, history: [] } });
     expect((await run('history')).stdout).to.equal(
-      'No migration has ended in this time.\n1 migration in flight will be listed here afterwards.\n',
+      'The history has no migration.\n1 migration in flight will be listed here afterwards.\n',
     );
   });
 

@@ -66,7 +66,7 @@ describe('the dashboard of a policy', () => {
   it('shows the allowed pause of a migration that does not converge', () => {
     const migrations = [runningEntry(101, { notConverging: true, allowedDowntime: '12.8s' })];
     expect(screenOf({ nodes: NODES, migrations }).join()).to.include(
-      'not converging within the allowed pause of 12.8s',
+      'not converging within the allowed downtime of 12.8s',
     );
   });
 

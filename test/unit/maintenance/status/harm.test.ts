@@ -131,7 +131,7 @@ describe('a guest that did not start, and runs elsewhere', () => {
   }
 
   it('stalls the maintenance that has migrated it, which names the retry', () => {
-    expect(waitOf(OWN)?.cause).to.contain('This maintenance waits meanwhile.');
+    expect(waitOf(OWN)?.cause).to.contain('Until this is resolved, this maintenance waits.');
     expect(waitOf(OWN)?.advice).to.contain('After the repair, run');
   });
 
@@ -140,6 +140,8 @@ describe('a guest that did not start, and runs elsewhere', () => {
   it('holds up no return, unlike a guest that is down', () => {
     const status = { ...OWN, nodes: [{ name: 'pve2', state: 'Returning' }] };
     expect(waitOf(status)).to.equal(undefined);
-    expect(waitOf(status, [HARMED])?.cause).to.contain('No migration or reboot starts meanwhile.');
+    expect(waitOf(status, [HARMED])?.cause).to.contain(
+      'Until this is resolved, no migration or node reboot starts.',
+    );
   });
 });

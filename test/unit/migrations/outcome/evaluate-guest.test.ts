@@ -199,7 +199,7 @@ describe('once its task has ended, a migration', () => {
   it("has the guest's location, status and lock in its message", () => {
     expect(judgeTask('migration problems', { source: present('migrate'), errorText: 'no space' })).to.include(
       {
-        message: 'no space. The guest was on its source (running, locked (migrate)).',
+        message: 'no space. The guest stayed on its source node (running, locked (migrate)).',
       },
     );
   });

@@ -106,7 +106,7 @@ const CASES: readonly Case[] = [
     [arrived, arrived, arrived],
     undefined,
     'Succeeded',
-    'Migrated by HA with 101, 102, and started on pve2.',
+    'Migrated by HA, together with 101, 102.',
   ],
   [
     'one guest was stopped after it arrived',
@@ -114,7 +114,7 @@ const CASES: readonly Case[] = [
     [arrived, { ...arrived, haState: 'stopped' }],
     undefined,
     'Succeeded',
-    'Guests on pve2: 100, 101. Guest 101: Migrated by HA to pve2, and then stopped in HA.',
+    'Guest 101: Migrated by HA, and then stopped in HA. Guests 100, 101 move together, and ended up on pve2.',
   ],
   ['one guest is first seen to have stayed behind', 300, [arrived, left], undefined, 'Undecided'],
   ['one guest has stayed behind for less than three minutes', 300, [arrived, left], 121, 'Undecided'],
@@ -124,7 +124,7 @@ const CASES: readonly Case[] = [
     [arrived, left, arrived],
     120,
     'Failed',
-    'Guests on pve2: 100, 102. Guests on pve1: 101. Guest 101: HA dropped the request',
+    'The guests ended up apart: 100, 102 on pve2; 101 on pve1. Guest 101: HA dropped the request',
   ],
   [
     'the requested guest stayed behind and its companion moved',
@@ -140,7 +140,7 @@ const CASES: readonly Case[] = [
     [failed, failed],
     undefined,
     'Failed',
-    "Guests on pve1: 100, 101. Guest 100: HA's migration ended with 'migration aborted'",
+    "HA's migration ended with 'migration aborted'. The guest stayed on its source node. Guests 100, 101 move together, and ended up on pve1.",
   ],
   ["one guest's task failed and no guest moved", 120, [left, failed], undefined, 'Failed', 'Guest 101: '],
   [
@@ -165,7 +165,7 @@ const CASES: readonly Case[] = [
     [arrived, { where: 'Neither' }],
     undefined,
     'Unknown',
-    'Guests on neither node: 101. Guest 101: ',
+    '101 on neither node. Guest 101: ',
   ],
 ];
 
@@ -201,7 +201,7 @@ describe('when HA moves several guests together, their migration', () => {
       ...second,
       arrival: { kind: 'Down', harm: { state: 'Paused' }, message: 'Down on pve2.' },
     };
-    const message = 'Guests on pve2: 100, 101. Guest 101: Down on pve2.';
+    const message = 'Guest 101: Down on pve2. Guests 100, 101 move together, and ended up on pve2.';
     expect(evaluateMigration(NODES, [first, paused], 0)).to.include({
       outcome: 'Failed',
       message,

@@ -71,15 +71,15 @@ describe('the message of an ended migration', () => {
     ['its task logged no error', ['source', byTask()], /^migration aborted\.$/],
     ['its cause ends with a period', ['source', byTask({ errorText: 'no space.' })], /^no space\.$/],
     ['its task failed after the guest had arrived', ['target', byTask()], /\(running\)/],
-    ['HA has started the guest', ['target', arrived], /started on pve2\.$/],
+    ['HA has started the guest', ['target', arrived], /^Migrated by HA\.$/],
     ['HA has left the guest locked', ['target', arrived, { lock: 'migrate' }], /left locked/],
     ['the guest has a lock of another task', ['target', arrived, { lock: 'backup' }], /^Undecided$/],
     ['HA ignores the guest now', ['source', byHa('qmigrate'), { haState: 'ignored' }], /taken from HA/],
-    ["HA's task logged no error", ['source', byHa('qmigrate')], /on its source\.$/],
+    ["HA's task logged no error", ['source', byHa('qmigrate')], /on its source node\.$/],
     [
       "HA's task logged only its status",
       ['source', byHa('qmigrate', { errorText: ABORTED.exitStatus })],
-      /^HA's migration ended with 'migration aborted' and the guest is on its source\.$/,
+      /^HA's migration ended with 'migration aborted'\. The guest stayed on its source node\.$/,
     ],
     [
       "HA's task logged a cause",

@@ -24,7 +24,7 @@ async function verdictOf(...question: Parameters<typeof check>): Promise<string>
 const MOVE = planned('101 pve1 pve2');
 
 describe('the preflight check of a migration whose plan counted on room on its target', () => {
-  const LACK = 'guest 201 has not made room on pve2';
+  const LACK = 'guest 201 must first leave pve2 to make room';
   const relieveAbove = { memory: 0.5, cpu: 1 };
   const leaving = planned('201 pve2 pve3');
   const left = (traits: object): Partial<Run> => ({

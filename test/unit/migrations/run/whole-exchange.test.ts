@@ -46,7 +46,7 @@ describe('the departure that makes room for a guest', () => {
 });
 
 describe('the preflight check of a guest that fits its target', () => {
-  const STAYED = 'guest 999 has not made room on pve2';
+  const STAYED = 'guest 999 must first leave pve2 to make room';
   const EARLIER = planned('102 pve1 pve2');
 
   it('refuses the guest in return for one that has stayed', async () =>
@@ -59,7 +59,9 @@ describe('the preflight check of a guest that fits its target', () => {
   });
 
   it('refuses the second of two guests that make room together, if the first has stayed', async () => {
-    expect(await verdictOf([EARLIER, MOVE, RETURN], BALANCE)).to.equal('guest 102 has not made room on pve1');
+    expect(await verdictOf([EARLIER, MOVE, RETURN], BALANCE)).to.equal(
+      'guest 102 must first leave pve1 to make room',
+    );
     expect(await verdictOf([EARLIER, MOVE], BALANCE)).to.equal('Clear');
   });
 });

@@ -151,8 +151,8 @@ describe('withHarmfulNodes', () => {
     });
 
   for (const [title, record, seconds, retryPhrase, remedy] of [
-    ['names only a reboot if there is no retry command', TWO, 0, undefined, 'after its repair'],
-    ['names the retry command', TWO, 0, '`retry`', 'after its repair, or run `retry`'],
+    ['names only a reboot if there is no retry command', TWO, 0, undefined, 'reboot the node'],
+    ['names the retry command', TWO, 0, '`retry`', 'reboot the node, or run `retry`'],
     [
       'says from when a reboot counts after a panic',
       WENT_DOWN,
@@ -160,7 +160,7 @@ describe('withHarmfulNodes', () => {
       undefined,
       `before ${timeAt(-1_800)}`,
     ],
-    ['names no time once any reboot counts after a panic', WENT_DOWN, -1_800, undefined, 'after its repair'],
+    ['names no time once any reboot counts after a panic', WENT_DOWN, -1_800, undefined, 'reboot the node'],
   ] as const)
     it(title, () => {
       const { cluster } = withHarmfulNodes(inventoryAt(seconds, { pve2: LONG_AGO }), record, retryPhrase);

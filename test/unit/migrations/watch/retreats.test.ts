@@ -141,7 +141,9 @@ describe('a node that has failed to start a container', () => {
     ['qemu', 'Stopped', 'start or stop that guest'],
   ] as const)
     it(`advises to ${advice} for the type ${type} in the state ${state}`, () =>
-      expect(reasonOf({ harmedGuests: [harmed({ type, state })] })).to.contain(`to end that, ${advice},`));
+      expect(reasonOf({ harmedGuests: [harmed({ type, state })] })).to.contain(
+        `once the cause is fixed, ${advice},`,
+      ));
 
   it('is cleared by a retry, which keeps only the guests listed that still need a repair', () => {
     const record = withRetriedNodes({

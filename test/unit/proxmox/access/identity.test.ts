@@ -40,7 +40,7 @@ describe('a stored identity', () => {
   }
 
   for (const [identity, clause] of [
-    ['other/key:aa', "The cluster is named 'other', but was 'lab'"],
+    ['other/key:aa', "The cluster now reports the name 'other' instead of 'lab'"],
     ['lab/key:bb', "The cluster 'lab' has another CA than before"],
     ['lab', "The cluster 'lab' no longer reports its CA"],
   ] as const) {

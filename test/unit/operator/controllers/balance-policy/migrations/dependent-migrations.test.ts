@@ -83,7 +83,7 @@ describe('planned migrations that depend on each other', () => {
     );
     await world.run(5_000);
     expect(messageOf(world, 'Ready')).to.equal(
-      '1 migration in flight, 2 to come. vm-402 (402) waits: pve1 has no room for its memory. It is checked again once the earlier migrations have ended.',
+      '1 migration in flight, 2 to come. vm-402 (402) waits: pve1 has no room for its memory. The waiting migration is checked again once the earlier ones have ended.',
     );
   });
 
@@ -128,7 +128,7 @@ describe('planned migrations that depend on each other', () => {
       world.proxmox.course(401, { exitStatus: 'migration aborted' });
       await world.run(10 * MINUTE, () => dropped(world).length > 0);
       expect(tasksOf(world)).to.deep.equal(['401 pve3 pve4']);
-      expect(dropped(world)[0]).to.include('guest 401 has not made room on pve3');
+      expect(dropped(world)[0]).to.include('guest 401 must first leave pve3 to make room');
     });
   });
 
@@ -211,7 +211,7 @@ describe('a stopped guest in a planned drain', () => {
     await world.run(10 * MINUTE, () => outcomes(world).length === 1);
     expect(outcomes(world)).to.deep.equal(['401 Succeeded']);
     expect(world.policy().status?.history?.[0]?.message).to.equal(
-      'Migrated by HA to pve3, as a stopped guest.',
+      'Migrated by HA. The guest was stopped already.',
     );
   });
 

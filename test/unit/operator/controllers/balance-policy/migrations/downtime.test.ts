@@ -66,7 +66,7 @@ describe('a migration that does not converge', () => {
       .to.include({ state: 'Running', notConverging: true })
       .and.not.have.property('progress');
     expect(messageOf(world, 'Ready')).to.include(
-      'qemu/100 is not converging within the allowed pause of 12.8s, so Proxmox VE slows the VM down',
+      'qemu/100 is not converging within the allowed downtime of 12.8s, so Proxmox VE slows the VM down',
     );
     expect(eventsOf(world, 'MigrationNotConverging')).to.have.lengthOf(1);
   });

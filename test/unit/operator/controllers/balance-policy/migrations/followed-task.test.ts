@@ -78,7 +78,7 @@ describe('a migration whose target has died', () => {
       world.proxmox.unreachable.add(inFlight(world)[0]?.target ?? '');
       await world.run(40_000);
       expect(outcomes(world)[0]).to.equal('100 Failed');
-      expect(history(world).at(-1)?.message).to.contain('The guest was on its source (running)');
+      expect(history(world).at(-1)?.message).to.contain('The guest stayed on its source node (running)');
       expectConsistentRecord(world);
     });
   }

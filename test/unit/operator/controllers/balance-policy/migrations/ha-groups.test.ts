@@ -52,7 +52,7 @@ describe('guests that HA moves together', () => {
     expect(nodesOf(world)).to.not.include('pve1');
     const [entry] = history(world);
     expect(entry).to.deep.include({ vmid: 100, outcome: 'Succeeded', memory: '3Gi', companions: COMPANIONS });
-    expect(entry?.message).to.equal(`Migrated by HA with 101, 102, and started on ${entry?.target}.`);
+    expect(entry?.message).to.equal(`Migrated by HA, together with 101, 102.`);
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
     expect(guestsInCooldown(world)).to.deep.equal(GROUP);
     expectConsistentRecord(world);
@@ -93,8 +93,9 @@ describe('guests that HA moves together', () => {
       expect(await world.run(15 * MINUTE_MS, () => outcomes(world).length > 0)).to.equal(true);
       expect(outcomes(world)).to.deep.equal(['100 Failed']);
       expect(history(world)[0]?.message).to.contain('Guest 101: HA');
-      const onTarget = course === 'Errs' ? '100, 101, 102' : '100, 102';
-      expect(history(world)[0]?.message).to.contain(`: ${onTarget}`);
+      const onTarget =
+        course === 'Errs' ? '100, 101, 102 move together, and ended up on' : 'apart: 100, 102 on';
+      expect(history(world)[0]?.message).to.contain(onTarget);
       expect(guestsInCooldown(world)).to.deep.equal(GROUP);
       expectConsistentRecord(world);
     });
