@@ -1,9 +1,10 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { getOrCreate, indexBy } from '../../lib/collections.ts';
+import { getOrCreate, indexBy, unique } from '../../lib/collections.ts';
 import { companionsOf, examinationBlock, lackingPermissions } from '../constraints/guest-block.ts';
 import { tieBlockEverywhere, toolTiesOf } from '../constraints/node-ties.ts';
 import { persistentTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
 import { targetProfile } from '../constraints/target-profile.ts';
+import { unsizedObstacles } from '../constraints/volumes.ts';
 import {
   describeGuestBlock,
   describeTargetBlock,
@@ -19,6 +20,7 @@ import {
   onlineNodes,
   type UnavailableNode,
 } from '../model/cluster.ts';
+import { describeUnsizedDisks } from '../model/leftover-disks.ts';
 import { byName, byVmid, groupPairs } from '../model/order.ts';
 import { PERMISSIONS } from '../model/permissions.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '../model/plan.ts';
@@ -159,9 +161,7 @@ export function* explainOneByOne(
     const { vmid, type, name, node, tags, ha, template, kubernetesNode } = guest;
     const skip = skips.get(vmid);
     const block = skip ? completeSkip(skip, guest, index) : skipFromExamination(guest, index);
-    const advice =
-      block?.block === 'TiedToNode' &&
-      adviseOnTools([guest], toolTiesOf([guest], index.settings), index.settings);
+    const advice = block && adviceFor(block.block, guest, index);
     yield {
       vmid,
       type,
@@ -178,6 +178,16 @@ export function* explainOneByOne(
       obstacles: template ? NONE : obstaclesOf(guest),
     };
   }
+}
+
+/** Returns the remedy for a block whose general meaning does not name it. */
+function adviceFor(block: Skip['block'], guest: Guest, index: ClusterIndex): string | undefined {
+  if (block === 'TiedToNode')
+    return adviseOnTools([guest], toolTiesOf([guest], index.settings), index.settings);
+  if (block !== 'StorageFull') return undefined;
+  const targets = onlineNodes(index).filter(({ name }) => name !== guest.node);
+  const keys = unique(targets.flatMap(({ name }) => unsizedObstacles([guest], name, index)));
+  return keys.length > 0 ? `${describeUnsizedDisks(keys, "the target's storage")}.` : undefined;
 }
 
 type Skip = Pick<SkippedGuest, 'block' | 'reason' | 'until'>;

@@ -73,7 +73,12 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     const message = `${cause}, and ${why.message}`;
     return { vmid, name, why: { ...why, message, stalled: true, remedies: permissions ?? ['ActOnGuests'] } };
   });
-  const reasons = new Map(bound.map(({ guest, why }) => [guest.vmid, why.message]));
+  const reasons = new Map(
+    bound.map(({ guest: { vmid, name }, why }) => [
+      vmid,
+      withGuessAdvice({ vmid, name, why }, drain).why?.message,
+    ]),
+  );
   const kubernetesAdvice = adviseMigration(
     bound.filter(({ guest }) => !leaves(guest)),
     survey.program,

@@ -158,6 +158,8 @@ function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay
       : stayUntilChanged(guest, mobility, scope);
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
   const diskReason = () => mobilityWith(['RestartContainers'], guest, index, horizonOf(scope.spec)).reason;
+  // The permission to copy does not help a guest whose disks fit on no other node.
+  if (shutdown && mobility.block === 'StorageFull') return stayFor(shutdown, mobility.reason);
   if (shutdown) return { ...stayFor(shutdown, diskReason()), permissions: needed };
   // A guest is listed under each of its remedies, so its phrase has to explain both.
   const phrase = needed.length > 1 ? `${reason}, and ${diskReason()}` : reason;
