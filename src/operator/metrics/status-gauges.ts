@@ -181,7 +181,7 @@ export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatu
     read: (status) => guestsStillDown(status).length || undefined,
   },
   pve_cslb_cluster_node_failed_start: {
-    help: '1 for a node that has failed to start a guest within a day, and has not run that guest or been retried since.',
+    help: 'Set to 1 for a node that has failed to start a guest within a day, and has not run that guest or been retried since.',
     labels: ['node'],
     read: (status, clock) =>
       unique(unrepairedStarts(status, clock.now()).map(({ node }) => node)).map((node) => ({

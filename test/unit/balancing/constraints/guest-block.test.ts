@@ -268,7 +268,14 @@ describe('a guest', () => {
       const plan = planWith(traits, policy, clusterTraits);
       expect(plan.migrations.map(({ vmid }) => vmid)).to.deep.equal([102]);
       expect(plan.skipped).to.deep.equal([
-        { vmid: 101, name: 'vm-101', node: traits.node ?? 'pve1', block, reason },
+        {
+          vmid: 101,
+          name: 'vm-101',
+          node: traits.node ?? 'pve1',
+          block,
+          reason,
+          ...(traits.cooldownUntil && { until: traits.cooldownUntil }),
+        },
       ]);
     });
   }
