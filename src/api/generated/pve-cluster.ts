@@ -208,7 +208,7 @@ export interface PveClusterStatus {
     readonly problem?: string;
   };
   /**
-   * The finished migrations of all policies and maintenances of this PveCluster, newest first. They outlive their owners. The oldest are dropped if the status exceeds 596 KiB.
+   * The finished migrations of all policies and maintenances of this PveCluster, newest first. They outlive their owners. The oldest are dropped if the status exceeds 608 KiB.
    */
   readonly history?: readonly ClusterHistoryEntry[];
   /**

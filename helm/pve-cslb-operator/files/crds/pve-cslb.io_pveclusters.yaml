@@ -418,7 +418,7 @@ spec:
                 history:
                   description: >-
                     The finished migrations of all policies and maintenances of this PveCluster, newest first. They
-                    outlive their owners. The oldest are dropped if the status exceeds 596 KiB.
+                    outlive their owners. The oldest are dropped if the status exceeds 608 KiB.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: atomic
