@@ -37,7 +37,8 @@ import { createOwnGuestFinder, identifyMachine } from './maintenance/own-guest.t
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
 import type { RunLock } from './state/cluster-lock.ts';
-import { createRunRecord, type RunRecord, readStoredState } from './state/run-record.ts';
+import { holderOfFileLock, type LockTaker } from './state/file-lock.ts';
+import { createRunRecord, type RunRecord } from './state/run-record.ts';
 import { NO_LOCK, openRunState, readOnlyState, stateLocation, takeSharedLock } from './state/run-state.ts';
 import { detectPolicyChange } from './state/shared-state.ts';
 import { canRedraw } from './terminal/live-screen.ts';
@@ -115,11 +116,11 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
     const { identity, formerIdentities, quorate } = withConfirmedChange(cluster.probe, confirmedChange);
     if (location.kind === 'Shared' && !quorate) throw notQuorate();
-    const state = await openRunState(location, { cluster: cluster.probe, isDryRun }, sharedLock, io.env);
+    const stateRequest = { cluster: cluster.probe, isDryRun, taker: 'Balance' } as const;
+    const state = await openRunState(location, stateRequest, sharedLock, io.env);
     if (state === undefined) {
-      const store = await readOnlyState(location, cluster.probe, io.env);
-      const stored = await readStoredState(store, { identity, formerIdentities }, options.repeatedArgs);
-      return skip(stored?.maintenance === undefined ? 'Balance' : 'Maintenance');
+      const stateFile = await readOnlyState(location, cluster.probe, io.env);
+      return skip(holderOfFileLock(stateFile.name));
     }
     try {
       const retriesNodes = options.run['retry-nodes'] === true;
@@ -183,7 +184,7 @@ async function acceptHarm(
 }
 
 /** `AnyNode` holds the lock of `--shared-state`, for which a timer on every node competes. */
-type LockHolder = 'AnyNode' | 'Maintenance' | 'Balance';
+type LockHolder = 'AnyNode' | LockTaker;
 
 /** Reports that another run holds the lock. Only a second `cslb balance` on one machine is a failure. */
 function reportLocked(

@@ -152,7 +152,8 @@ async function maintain(
       location.kind === 'Shared' && !isDryRun ? await takeSharedLock(location.mountPoint) : NO_LOCK;
     if (sharedLock === undefined) return reportLocked(io);
     try {
-      const opened = await openRunState(location, { cluster: probe, isDryRun }, sharedLock, io.env);
+      const stateRequest = { cluster: probe, isDryRun, taker: 'Maintenance' } as const;
+      const opened = await openRunState(location, stateRequest, sharedLock, io.env);
       if (opened === undefined) return reportLocked(io);
       const { store, lock } = opened;
       const signal = AbortSignal.any([stop, lock.lost]);

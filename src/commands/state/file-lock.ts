@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { closeSync, constants, openSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { invalidInput, messageOf } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { withoutWarnings } from '../../lib/without-warnings.ts';
@@ -7,6 +7,9 @@ import { withoutWarnings } from '../../lib/without-warnings.ts';
 interface FileLock {
   release(): void;
 }
+
+/** The command that takes a lock. `Maintenance` stands for `cslb drain` and `cslb reboot`. */
+export type LockTaker = 'Balance' | 'Maintenance';
 
 type Attempt = FileLock | 'Busy' | 'Unsupported';
 
@@ -24,7 +27,7 @@ const O_EXLOCK = 0x20;
  * taken, so that runs on different Node.js versions exclude each other.
  * @throws OperatorError `InvalidInput` if the lock cannot be created
  */
-export function takeFileLock(file: string): FileLock | undefined {
+export function takeFileLock(file: string, taker: LockTaker = 'Balance'): FileLock | undefined {
   const held: FileLock[] = [];
   const release = () => {
     for (const lock of held.splice(0)) lock.release();
@@ -38,12 +41,27 @@ export function takeFileLock(file: string): FileLock | undefined {
       }
       if (attempt !== 'Unsupported') held.push(attempt);
     }
+    if (held.length > 0) held.unshift(markHolder(file, taker));
   } catch (error) {
     release();
     throw invalidInput(`${file}: cannot be locked: ${messageOf(error)}.`, error);
   }
   if (held.length > 0) return { release };
   throw invalidInput(`${file}: cannot be locked: install flock (util-linux), or use Node 22.19 or newer.`);
+}
+
+/** Returns the command that holds the lock of a state file. The answer means nothing while the lock is free. */
+export function holderOfFileLock(file: string): LockTaker {
+  return existsSync(`${file}.maintenance`) ? 'Maintenance' : 'Balance';
+}
+
+/** Leaves a mark while a maintenance holds the lock. Every holder first removes the mark of a run that was killed. */
+function markHolder(file: string, taker: LockTaker): FileLock {
+  const mark = `${file}.maintenance`;
+  const release = () => rmSync(mark, { force: true });
+  release();
+  if (taker === 'Maintenance') writeFileSync(mark, '');
+  return { release };
 }
 
 function takeSqliteLock(file: string): Attempt {

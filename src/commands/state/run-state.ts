@@ -6,7 +6,7 @@ import { notQuorate } from '../../migrations/quorum.ts';
 import type { CommandIo } from '../command.ts';
 import { stateDirectory } from '../files/state-directory.ts';
 import { type RunLock, takeClusterLock } from './cluster-lock.ts';
-import { takeFileLock } from './file-lock.ts';
+import { type LockTaker, takeFileLock } from './file-lock.ts';
 import { fileNameOf, findStateFile, type StateCluster } from './find-state-file.ts';
 import { makeParentDirectory, recordFile } from './record-file.ts';
 import type { StateFile } from './run-record.ts';
@@ -20,6 +20,12 @@ export type StateLocation =
 interface RunState {
   readonly store: StateFile;
   readonly lock: RunLock;
+}
+
+interface StateRequest {
+  readonly cluster: StateCluster;
+  readonly isDryRun: boolean;
+  readonly taker: LockTaker;
 }
 
 export const NO_LOCK: RunLock = {
@@ -63,7 +69,7 @@ export async function takeSharedLock(mountPoint: string): Promise<RunLock | unde
  */
 export async function openRunState(
   location: StateLocation,
-  { cluster, isDryRun }: { readonly cluster: StateCluster; readonly isDryRun: boolean },
+  { cluster, isDryRun, taker }: StateRequest,
   sharedLock: RunLock,
   env: CommandIo['env'],
 ): Promise<RunState | undefined> {
@@ -74,7 +80,7 @@ export async function openRunState(
   if (location.kind === 'Shared')
     return { store: { ...store, ...sharedRecordFile(location.mountPoint, file, lock) }, lock };
   await makeParentDirectory(file);
-  const fileLock = takeFileLock(file);
+  const fileLock = takeFileLock(file, taker);
   return fileLock && { store: { ...store, ...recordFile(file, false) }, lock: { ...NO_LOCK, ...fileLock } };
 }
 

@@ -98,6 +98,23 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     ]);
   });
 
+  it('let a second `cslb balance` exit with 1 while a finished drain only holds its node', async () => {
+    const { cslb, clock } = await open(SKEWED);
+    await cslb('drain pve2 --yes');
+    for (const { vmid } of running?.cluster.guests() ?? []) running?.control.moveGuest(vmid, 'pve1');
+    await clock.advance(7_200_000);
+    let secondRun: Awaited<ReturnType<typeof cslb>> | undefined;
+    const firstRun = standaloneCommand(running as Simulator, labs.folder, async (milliseconds) => {
+      secondRun ??= await cslb('balance');
+      await clock.advance(milliseconds);
+    });
+    await firstRun('balance', { stopsWhen: () => secondRun !== undefined });
+    expect([secondRun?.code, secondRun?.text.trim()]).to.deep.equal([
+      1,
+      'Another run of cslb is in progress on this cluster.',
+    ]);
+  });
+
   it("keep an operator's policy and maintenance off a drained node until the drain is ended", async () => {
     const world = await openWithOperator(SKEWED, { suspend: true, nodes: ['pve1'], onlyIf: 'Always' });
     await world.minutes(1);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect } from 'chai';
-import { takeFileLock } from '../../../src/commands/state/file-lock.ts';
+import { holderOfFileLock, takeFileLock } from '../../../src/commands/state/file-lock.ts';
 
 const MODULE = new URL('../../../src/commands/state/file-lock.ts', import.meta.url).href;
 /** The flag that removes SQLite, as on Node 20. */
@@ -21,9 +21,9 @@ describe('the lock on a state file', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  async function lockInOtherProcess(flags: readonly string[]) {
+  async function lockInOtherProcess(flags: readonly string[], taker = 'Balance') {
     const code = `import { takeFileLock } from '${MODULE}';
-      globalThis.lock = takeFileLock('${file}');
+      globalThis.lock = takeFileLock('${file}', '${taker}');
       console.log(String(lock !== undefined));
       process.stdin.resume();`;
     const child = spawn(process.execPath, [...flags, '--input-type=module', '-e', code]);
@@ -61,6 +61,16 @@ describe('the lock on a state file', () => {
       expect(second.hasLock).to.equal(false);
     });
   }
+
+  it('names a maintenance as its holder, until another run follows one that was killed', async () => {
+    const maintenance = await lockInOtherProcess([], 'Maintenance');
+    const whileHeld = [isFree(), holderOfFileLock(file)];
+    await maintenance.kill();
+    const lock = takeFileLock(file);
+    const nextHolder = holderOfFileLock(file);
+    lock?.release();
+    expect([...whileHeld, nextHolder]).to.deep.equal([false, 'Maintenance', 'Balance']);
+  });
 
   it('respects a run of an earlier release, which locks with SQLite only', () => {
     const earlier = new DatabaseSync(`${file}.lock`);
