@@ -1410,7 +1410,7 @@ export interface HistoryEntry {
    */
   readonly downtime?: string;
   /**
-   * The imbalance around a successful migration's run. Absent if it was not measured within an hour, or if the spec or the available nodes had changed.
+   * The imbalance around a successful migration's run. Absent if it was not measured within an hour, or if the spec or the available nodes had changed, or somebody else had migrated a guest.
    */
   readonly imbalance?: {
     /**

@@ -1,8 +1,10 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../../api/generated/balance-policy.ts';
 import type { NodeRole, Plan } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { ListedMigration } from '../../proxmox/inventory/listed-migrations.ts';
 import type { Policy, PolicyUpdate } from '../policy.ts';
 import { predatesSpec, statedDigest } from './approval.ts';
 
@@ -51,7 +53,8 @@ export function withRunEffect(
   const { history = [] } = status;
   const entries = history.filter((entry) => belongsToPlan(entry, run.id));
   const isRecent = entries.some((entry) => longestTimeSince(entry, inventory) <= MAX_DELAY_MS);
-  if (!isRecent || predatesSpec(run, policy) || isMaintaining) return otherFields;
+  const isDisturbed = isMaintaining || haveOthersMigrated(entries, history, inventory);
+  if (!isRecent || predatesSpec(run, policy) || isDisturbed) return otherFields;
   const { value } = plan.imbalance;
   // A node without statistics may have them at the next reading.
   if (value === undefined || countComparedNodes(plan) !== run.nodeCount)
@@ -60,6 +63,26 @@ export function withRunEffect(
   const withEffect = (entry: HistoryEntry) =>
     entries.includes(entry) && entry.outcome === 'Succeeded' ? { ...entry, imbalance } : entry;
   return { ...otherFields, history: history.map(withEffect) };
+}
+
+/**
+ * Whether somebody else has migrated a guest since the run started its last migration. Proxmox's task list tells,
+ * because it also has the migrations of a maintenance that has ended or was deleted.
+ */
+function haveOthersMigrated(
+  runEntries: readonly HistoryEntry[],
+  history: readonly HistoryEntry[],
+  { listedMigrations }: EffectReading['inventory'],
+): boolean {
+  const lastStart = Math.max(...runEntries.map(({ startTime = '' }) => Date.parse(startTime) || 0));
+  const ownEntries = history.filter(({ endTime }) => Date.parse(endTime) >= lastStart);
+  const isOwn = ({ vmid, source }: ListedMigration) =>
+    ownEntries.some(
+      (entry) => entry.source === source && movedGuests(entry).some((guest) => guest.vmid === vmid),
+    );
+  return listedMigrations.some(
+    (task) => task.state === 'Succeeded' && task.startTime >= lastStart && !isOwn(task),
+  );
 }
 
 function countComparedNodes({ nodes }: Loads): number {

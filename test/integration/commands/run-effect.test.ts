@@ -78,6 +78,18 @@ describe('cslb history', () => {
     expect((await pairsOf(site)).map(Boolean)).to.deep.equal([true]);
   });
 
+  it('shows no imbalance if a drain has come and gone between --no-wait and the next run', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [9, 9]) });
+    site.setMode('Automatic');
+    await site.run(['balance', '--no-wait'], ['y']);
+    await site.advance(5 * 60_000);
+    await site.run(['drain', 'pve1', '--yes']);
+    await site.run(['drain', 'pve1', '--end', '--yes']);
+    await site.advance(3 * 60_000);
+    await site.cron();
+    expect((await pairsOf(site)).map(Boolean)).to.deep.equal([false, false]);
+  });
+
   it('shows no imbalance for a reboot', async () => {
     const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2]) });
     await site.cron();

@@ -2009,7 +2009,7 @@ spec:
                       imbalance:
                         description: >-
                           The imbalance around a successful migration's run. Absent if it was not measured within an hour, or if
-                          the spec or the available nodes had changed.
+                          the spec or the available nodes had changed, or somebody else had migrated a guest.
                         type: object
                         required: [before, after]
                         properties:

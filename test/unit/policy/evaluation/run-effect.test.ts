@@ -53,6 +53,16 @@ function listing(vmid: number, minutesSinceEnd: number): EffectReading['inventor
   };
 }
 
+/** Returns an inventory that lists a migration which has started after the run's, and has just ended. */
+function laterListing(vmid: number, source: string): EffectReading['inventory'] {
+  const { listedMigrations } = listing(vmid, 0);
+  const startTime = NOW - MINUTE;
+  return {
+    proxmoxTime: NOW,
+    listedMigrations: listedMigrations.map((task) => ({ ...task, source, startTime })),
+  };
+}
+
 interface Situation extends Partial<EffectReading> {
   readonly history?: readonly HistoryEntry[];
   readonly policy?: Policy;
@@ -67,6 +77,12 @@ function statusAfter({ history = [migration(100)], policy = POLICY, ...reading }
 describe('the effect of a run', () => {
   const recorded: Readonly<Record<string, Situation>> = {
     'nothing else has changed': {},
+    'another guest has migrated before it': { inventory: listing(200, 3) },
+    'its own task has started after its request': { inventory: laterListing(100, 'pve1') },
+    'HA has taken a companion along': {
+      history: [migration(100, 2, { companions: [{ vmid: 200, type: 'qemu', name: 'log' }] })],
+      inventory: laterListing(200, 'pve1'),
+    },
     'a node has become overloaded': { plan: loads(0.084, 'Overloaded') },
     'a new generation has the same spec': { policy: { ...POLICY, generation: 2 } },
     'a command has asked about the run, and the next one does not': {
@@ -95,6 +111,8 @@ describe('the effect of a run', () => {
     'its task is old and no longer listed': { history: [migration(100, 61)], inventory: listing(200, 1) },
     'the spec has changed': { policy: { ...POLICY, generation: 2, spec: policySpec({ tolerance: '5%' }) } },
     'a maintenance works on a node': { isMaintaining: true },
+    'another guest has migrated since': { inventory: laterListing(200, 'pve1') },
+    'its guest has migrated again since': { inventory: laterListing(100, 'pve2') },
     'a node has gone offline': { plan: loads(0.084, 'Offline') },
     'a node has been drained': { plan: loads(0.084, 'Maintenance') },
     'a node has left the cluster': { plan: { ...loads(0.084), nodes: loads(0.084).nodes.slice(1) } },
