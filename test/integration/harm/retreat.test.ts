@@ -305,7 +305,7 @@ describe('a container that does not start on the target of a drain', () => {
     await site.pass(15);
     expect(movesOf(site, 101)).to.deep.equal(['pve1>pve2']);
     expect(site.condition('Stalled')?.message).to.contain(
-      'lack VM.PowerMgmt: run `pct migrate 101 pve1` on pve2, and then `pct start 101` on pve1.',
+      'lack VM.PowerMgmt, so move it back by hand: run `pct migrate 101 pve1` on pve2, and then `pct start 101` on pve1.',
     );
     site.control.bulkMigrate('pve2', [101], 'pve1');
     await site.pass(1);
