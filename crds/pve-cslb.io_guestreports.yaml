@@ -162,7 +162,7 @@ spec:
                     format: date-time
                     maxLength: 20
                   advice:
-                    description: If another tool manages the guest, what a migration risks and how to allow it.
+                    description: If another tool manages the guest, or a disk has no size, what a migration risks and how to allow it.
                     type: string
                     maxLength: 512
                   unexamined:

@@ -112,7 +112,7 @@ export interface ReportedGuest {
    */
   readonly until?: string;
   /**
-   * If another tool manages the guest, what a migration risks and how to allow it.
+   * If another tool manages the guest, or a disk has no size, what a migration risks and how to allow it.
    */
   readonly advice?: string;
   /**
