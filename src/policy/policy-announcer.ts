@@ -57,7 +57,7 @@ export function createPolicyAnnouncer(
     planned(plan, planId) {
       const migrations = plan.migrations.map((each) => {
         const vmids = movedGuests(each).map(({ vmid }) => vmid);
-        return `guest ${vmids.join('+')} (${each.source} → ${each.target})`;
+        return `${vmids.length === 1 ? 'guest' : 'guests'} ${vmids.join('+')} (${each.source} → ${each.target})`;
       });
       const text = `Plan ${planId} migrates ${abbreviateList(migrations, 10)}. Imbalance: ${describeImbalanceChange(plan)}. ${memoryOutlookOf(plan)}`;
       emit(

@@ -372,7 +372,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /To repair that, use the strategy Optimize\. A repair needs more than the strategy Optimize\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
+      /To repair that, use the strategy Optimize\. Besides the strategy, there is another obstacle\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });
