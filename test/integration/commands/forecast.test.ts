@@ -28,7 +28,7 @@ describe("the forecast of a dry run's later rounds", () => {
         .to.match(/qemu\/101 .* Forecast:/)
         .and.not.match(/qemu\/100 .* Forecast:/);
       expect(await printed('why', '101'))
-        .to.include('forecast to migrate guest 101')
+        .to.include('A later plan is expected to migrate guest 101')
         .and.not.include('stays');
       expect(JSON.stringify(world.api.all('GuestReport'))).to.match(/"vmid":101,[^}]*"Planned"/);
     } finally {
