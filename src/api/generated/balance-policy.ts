@@ -460,7 +460,7 @@ export interface BalancePolicyStatus {
    */
   readonly lastHandledRetry?: string;
   /**
-   * Operator's bookkeeping. The ID of the plan whose approval the last `Approved` Event reported.
+   * Operator's bookkeeping. The ID of the plan whose approval an evaluation has accepted.
    */
   readonly acceptedApproval?: string;
   /**

@@ -6,6 +6,8 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { startCondition } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
+import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
+import { isPlanOutdated } from '../../presentation/readiness.ts';
 import { localTime, type Reader, relativeTime } from '../../presentation/relative-time.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
@@ -14,7 +16,7 @@ import { fitTerminal, readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, tableViewOf } from '../terminal/plan-lines.ts';
 import { annotate } from './shared/objects.ts';
 import { type PolicyCommandInput, policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
-import { selectedPolicy } from './shared/selection.ts';
+import { readVisibleObjects, selectedPolicy } from './shared/selection.ts';
 
 export const approve = policyCommand({
   name: 'approve',
@@ -30,7 +32,7 @@ export const approve = policyCommand({
     const reviewedId = isAsked ? await askForApproval(request) : values.plan;
     // The operator may have replaced the plan while the user was reading it.
     const policy = await selectedPolicy(request);
-    const plan = pendingPlan(policy, io.clock.now());
+    const plan = await pendingPlan(policy, request);
     const { id } = plan;
     if (reviewedId !== undefined && reviewedId !== id) {
       const advice = `Look at it: ${commandFor('plan', policy)}`;
@@ -56,7 +58,7 @@ export const approve = policyCommand({
 async function askForApproval(request: PolicyCommandInput): Promise<string> {
   const { io } = request;
   const policy = await selectedPolicy(request);
-  const plan = pendingPlan(policy, io.clock.now());
+  const plan = await pendingPlan(policy, request);
   const heading = `Plan ${plan.id} of ${titleOf(policy)} waits for approval.`;
   io.stderr.write(`${describePlan(heading, policy, plan, request).join('\n')}\n`);
   await confirm(io, 'Approve this plan?', 'Cancelled; nothing was changed.');
@@ -88,12 +90,16 @@ function describeStart({ spec, status }: StoredPolicy, reader: Reader): string {
  * Returns the plan that awaits approval.
  * @throws OperatorError `InvalidInput` if an approval would have no effect
  */
-function pendingPlan(policy: StoredPolicy, now: number) {
+async function pendingPlan(policy: StoredPolicy, request: PolicyCommandInput) {
   const { mode } = policy.spec;
   const reject = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
   if (mode !== 'Approve') throw reject(`has the mode ${mode}: plans wait for approval only in mode Approve.`);
   if (isSuspended(policy)) throw reject('is suspended. Resume it first, and it makes a new plan.');
-  const plan = planAwaitingApproval(policyOf(policy), now)?.plan;
+  const plan = planAwaitingApproval(policyOf(policy), request.io.clock.now())?.plan;
   if (!plan || plan.migrationCount === 0) throw reject('has no plan that waits for approval.');
+  if (isPlanOutdated(factsOfPolicy(policy, await readVisibleObjects(request))))
+    throw reject(
+      `has a plan that a maintenance has outdated, so nothing was approved. Once that work has ended, look at the plan again: ${request.commandFor('plan', policy)}`,
+    );
   return plan;
 }

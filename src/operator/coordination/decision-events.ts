@@ -2,8 +2,6 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import { decisionOf, isDraft } from '../../api/suspension.ts';
 import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
-import type { Policy } from '../../policy/policy.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 
 /** Each decision of a user, with its Event's action and its log message. */
@@ -15,15 +13,6 @@ const DECISIONS = {
 } as const;
 
 type Decided = Pick<BalancePolicyStatus, 'suspension' | 'acceptedApproval'>;
-
-/** Returns the plan ID that a user has approved, once that approval has met its plan. It stays until the approval changes. */
-export function acceptedApproval(policy: Policy, now: number): string | undefined {
-  const { approval } = policy.requests;
-  if (approval === undefined || approval === policy.status.acceptedApproval) return approval;
-  return !policy.spec.suspend && planAwaitingApproval(policy, now)?.plan.id === approval
-    ? approval
-    : undefined;
-}
 
 /**
  * Records one Event and one log line for each decision that a status write has confirmed. The stored status says

@@ -80,6 +80,14 @@ export async function recordApproval({ policy, store }: PolicyStore, now: number
   await store((storedStatus) => ({ ...storedStatus, plan: { ...plan, ...extension } }));
 }
 
+/** Notes that an approval has passed the review of its plan. Later migrations no longer outdate that plan. */
+export function acceptApproval(
+  { spec }: Policy,
+  { id, approved }: { readonly id: string; readonly approved: boolean },
+): PolicyUpdate {
+  return (status) => (approved && !spec.suspend ? { ...status, acceptedApproval: id } : status);
+}
+
 /** Marks an approved or kept plan as used in the write that starts its run. It is valid for one run, even if that run fails. */
 export function useUpPlan(startedPlan?: { readonly id: string; readonly approved: boolean }): PolicyUpdate {
   return (status) => {

@@ -37,6 +37,8 @@ export interface Assessment {
   readonly recentLoads: readonly LoadSample[];
   readonly cpuShortages: CpuShortages;
   readonly recentMoves: readonly RecentMove[];
+  /** Whether a maintenance works on a node. */
+  readonly isMaintaining: boolean;
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** The nodes that somebody else may be emptying, and those that are switched off every day. */
@@ -101,6 +103,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   return {
     recentLoads,
     recentMoves: recentMovesOf(inventory, recordedUser, now),
+    isMaintaining: context.nodeInMaintenance() !== undefined,
     cpuShortages: await readCpuShortages(context, livePlan, proxmoxTime),
     inventory,
     before,

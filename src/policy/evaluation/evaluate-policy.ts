@@ -7,7 +7,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { markHandled, type Policy } from '../policy.ts';
 import { specDigest } from '../spec-digest.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
-import { useUpPlan } from './approval.ts';
+import { acceptApproval, useUpPlan } from './approval.ts';
 import { assessPolicy } from './assess-policy.ts';
 import { continueBalancing } from './continuation.ts';
 import { decideActivity } from './decide-activity.ts';
@@ -67,6 +67,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     // This follows `recordLoads`, which completes the record of the previous run.
     noteRunStart(policy, startedPlan?.id, livePlan.plan),
     markHandled(policy),
+    acceptApproval(policy, proposal),
     useUpPlan(startedPlan),
     scheduleEvaluation(context, findings, now),
     continueBalancing(policy, findings, now),

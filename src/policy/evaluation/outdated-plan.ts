@@ -9,10 +9,10 @@ import { isSamePlan, withPredictionsFor } from './waiting-plan.ts';
 
 /** Decides whether migrations have outdated a waiting plan (docs/development/decisions/status.md#waiting-plans). */
 
-/** A successful migration in Proxmox's task list, which outlasts the maintenance that has made it. */
+/** A running or successful migration in Proxmox's task list, which outlasts the maintenance that has made it. */
 export interface RecentMove {
-  /** When it ended, on the operator's clock. */
-  readonly endTime: number;
+  /** When it ended, on the operator's clock. It is undefined while the migration runs. */
+  readonly endTime: number | undefined;
   readonly isForeign: boolean;
 }
 
@@ -23,11 +23,12 @@ export function recentMovesOf(
   now: number,
 ): readonly RecentMove[] {
   // A task that ends in the future would outdate every new plan.
-  return listedMigrations.flatMap((move) =>
-    move.state === 'Succeeded' && move.endTime <= proxmoxTime
-      ? { endTime: now - (proxmoxTime - move.endTime), isForeign: isForeign(move, ownUser) }
-      : [],
-  );
+  return listedMigrations
+    .filter((move) => move.state === 'Running' || move.endTime <= proxmoxTime)
+    .map((move) => ({
+      endTime: move.state === 'Running' ? undefined : now - (proxmoxTime - move.endTime),
+      isForeign: isForeign(move, ownUser),
+    }));
 }
 
 interface PlanAndMoves {
@@ -48,7 +49,7 @@ const LEAST_IMPROVEMENT = 0.01;
 export function isOutdatedByMoves({ storedPlan, basis, livePlan, recentMoves }: PlanAndMoves): boolean {
   const { migrations, imbalance, predicted } = livePlan.plan;
   const statisticsTime = Date.parse(storedPlan.time) - SETTLE_SECONDS * 1_000;
-  const laterMoves = recentMoves.filter(({ endTime }) => endTime > statisticsTime);
+  const laterMoves = recentMoves.filter(({ endTime }) => endTime !== undefined && endTime > statisticsTime);
   if (laterMoves.length === 0 || isSamePlan(migrations, storedPlan)) return false;
   if (laterMoves.some((move) => !move.isForeign)) return true;
   const storedResult = withPredictionsFor(storedPlan, livePlan).predicted.value ?? 0;

@@ -66,7 +66,10 @@ export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
 }
 
 /** A new plan, with the history by which a waiting plan is judged. */
-type Evidence = Pick<Assessment, 'livePlan' | 'recentLoads' | 'recentMoves' | 'cpuShortages'>;
+type Evidence = Pick<
+  Assessment,
+  'livePlan' | 'recentLoads' | 'recentMoves' | 'cpuShortages' | 'isMaintaining'
+>;
 
 /**
  * Proposes the stored plan if it waits, and its review lets it go on waiting. Otherwise proposes the new plan.
@@ -77,7 +80,7 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
   const waitingPlan = pendingPlan(policy, now);
   if (!waitingPlan)
     return { ...newProposal(policy, evidence, now), whyReplaced: whyWindowWasMissed(policy, now) };
-  const { livePlan, recentLoads, recentMoves, cpuShortages } = evidence;
+  const { livePlan, recentLoads, recentMoves, cpuShortages, isMaintaining } = evidence;
   const objection = reviewPlan({
     storedPlan: waitingPlan.plan,
     basis: presentBasis(waitingPlan.plan, livePlan, cpuShortages),
@@ -86,6 +89,10 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
     recentMoves,
     cpuShortages,
     isCommitted: isCommitted(policy, waitingPlan.plan),
+    isNewlyApproved:
+      isApproved(policy, waitingPlan.plan) && policy.status.acceptedApproval !== waitingPlan.plan.id,
+    lastEvaluationTime: Date.parse(policy.status.lastEvaluationTime ?? waitingPlan.plan.time),
+    isMaintaining,
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
     isEarlyInWindow: isEarlyInWindow(policy.spec.windows, now),
     now,

@@ -36,11 +36,11 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   );
   const now = clock.now();
   const { evaluation: request } = policy.requests;
+  const noHistory = { recentLoads: [], recentMoves: [], cpuShortages: new Map(), isMaintaining: false };
   await record.store((status) =>
     withoutPlan({
       ...recordLoads(context, { livePlan, inventory }, now)(status),
-      ...propose(policy, { livePlan, recentLoads: [], recentMoves: [], cpuShortages: new Map() }, now)
-        .statusFields,
+      ...propose(policy, { ...noHistory, livePlan }, now).statusFields,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );

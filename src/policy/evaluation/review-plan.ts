@@ -44,6 +44,12 @@ export interface Review {
   readonly cpuShortages: CpuShortages;
   /** Whether the plan starts without a further decision, because it is approved or kept for a window. */
   readonly isCommitted: boolean;
+  /** Whether the plan has an approval that no evaluation has accepted yet. */
+  readonly isNewlyApproved: boolean;
+  /** When the policy last read the cluster, on the operator's clock. */
+  readonly lastEvaluationTime: number;
+  /** Whether a maintenance works on a node. */
+  readonly isMaintaining: boolean;
   readonly isWindowClosed: boolean;
   /** Whether a window is open, and has time to spare for a wait. */
   readonly isEarlyInWindow: boolean;
@@ -73,11 +79,13 @@ const IDLE_RELIEF_FACTOR = 4;
 
 /** Returns why a stored plan must not start now, or undefined if it may. Without data, nothing speaks against it. */
 export function reviewPlan(review: Review): Objection | undefined {
-  if (review.livePlan.plan.result.kind === 'Undecided') return undefined;
+  // This comes first, because any evaluation that keeps the plan accepts its approval.
+  const lateApproval = whyApprovalIsLate(review);
+  if (lateApproval || review.livePlan.plan.result.kind === 'Undecided') return lateApproval;
   return (
     whyItHoldsUpRelief(review) ??
     whyItMissesNode(review) ??
-    whyItPredatesMoves(review) ??
+    (review.isCommitted ? undefined : whyItPredatesMoves(review)) ??
     whyItCannotRun(review) ??
     whyItDoesNotHelp(review)
   );
@@ -165,11 +173,21 @@ function whyItMissesNode({ storedPlan, basis, livePlan, isCommitted }: Review): 
   return changeObjection(`${newTarget} is available again`, 0);
 }
 
-/** Was a plan on offer made while the guests were elsewhere, as during a maintenance? */
+/** Had migrations outdated the plan before it was approved? An approval protects a plan only from later ones. */
+function whyApprovalIsLate(review: Review): Objection | undefined {
+  const { recentMoves, isNewlyApproved, lastEvaluationTime, isMaintaining } = review;
+  if (!isNewlyApproved) return undefined;
+  // No view offers the plan until an evaluation has seen these migrations. A command's maintenance may use another user.
+  const isUnseen = ({ endTime, isForeign }: RecentMove) =>
+    endTime === undefined ? isMaintaining : endTime > lastEvaluationTime && (isMaintaining || !isForeign);
+  return recentMoves.some(isUnseen)
+    ? changeObjection('guests began to migrate after it was made, and before it was approved', 0)
+    : whyItPredatesMoves(review);
+}
+
+/** Was the plan made while the guests were elsewhere, as during a maintenance? */
 function whyItPredatesMoves(review: Review): Objection | undefined {
-  return !review.isCommitted && isOutdatedByMoves(review)
-    ? changeObjection('guests have migrated since it was made', 0)
-    : undefined;
+  return isOutdatedByMoves(review) ? changeObjection('guests have migrated since it was made', 0) : undefined;
 }
 
 /** Can the plan run? */

@@ -970,7 +970,7 @@ spec:
                   maxLength: 256
                 acceptedApproval:
                   description: >-
-                    Operator's bookkeeping. The ID of the plan whose approval the last `Approved` Event reported.
+                    Operator's bookkeeping. The ID of the plan whose approval an evaluation has accepted.
                   type: string
                   maxLength: 64
                 lastHandledApproval:

@@ -11,7 +11,7 @@ import {
 } from '../../../resources/status-record.ts';
 import { policyOf } from '../../../resources/stored-policy.ts';
 import { withSuspension } from '../../../resources/suspension-status.ts';
-import { acceptedApproval, announceDecisions } from '../../coordination/decision-events.ts';
+import { announceDecisions } from '../../coordination/decision-events.ts';
 import type { ObjectScratch } from '../../coordination/object-scratch.ts';
 import type { Services } from '../shared/services.ts';
 
@@ -41,8 +41,9 @@ export function createPolicyRecord(
     },
     beforeWrite(oldStatus, object) {
       const now = services.clock.now();
-      const { acceptedApproval: __, ...derivedStatus } = withSummary(withInFlightCount(oldStatus));
-      const approval = acceptedApproval(policyOf(object), now);
+      const { acceptedApproval, ...derivedStatus } = withSummary(withInFlightCount(oldStatus));
+      // An approval that is removed and given again has to be accepted again.
+      const approval = acceptedApproval === policyOf(object).requests.approval && acceptedApproval;
       const status = withSuspension(
         { ...derivedStatus, ...(approval && { acceptedApproval: approval }) },
         object,

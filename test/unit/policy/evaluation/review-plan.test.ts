@@ -352,6 +352,10 @@ describe('the review of a waiting plan after migrations', () => {
   const withThirdAt = (gibibytes: number) =>
     steadyNodes([...vmsOn(1, 8, 10), ...vmsOn(2, 8, 1), ...vmsOn(3, 8, gibibytes)]);
   const [similar, changed] = [withThirdAt(1.5), withThirdAt(4.5)];
+  const approvedNow = { isCommitted: true, isNewlyApproved: true };
+  const inMaintenance = { ...approvedNow, isMaintaining: true };
+  const running = { recentMoves: [{ endTime: undefined, isForeign: false }] };
+  const LATE = 'Change 0: guests began to migrate after it was made, and before it was approved';
 
   for (const [situation, after, circumstances, result] of [
     ['a maintenance has moved guests, and the latest plan differs', similar, movedAt(1, false), OUTDATED],
@@ -360,6 +364,20 @@ describe('the review of a waiting plan after migrations', () => {
     ['the latest plan is the same', UNEVEN, movedAt(1, false), 'waits on'],
     ['the guests had moved before it was made', changed, movedAt(-1, false), 'waits on'],
     ['it is kept for a window', changed, { ...KEPT, ...movedAt(1, false) }, 'waits on'],
+    ['a guest is still on its way', similar, running, 'waits on'],
+    ['it was approved before guests moved', similar, { isCommitted: true, ...movedAt(1, false) }, 'waits on'],
+    ['it is approved after guests have moved', similar, { ...approvedNow, ...movedAt(1, false) }, OUTDATED],
+    [
+      'it is approved afterwards, but is the same',
+      UNEVEN,
+      { ...approvedNow, ...movedAt(1, false) },
+      'waits on',
+    ],
+    ["it is approved before a maintenance's first migration", UNEVEN, inMaintenance, 'waits on'],
+    ['it is approved just after a maintenance', UNEVEN, { ...approvedNow, ...movedAt(59, false) }, LATE],
+    ["it is approved just after a user's move", UNEVEN, { ...approvedNow, ...movedAt(59, true) }, 'waits on'],
+    ["it is approved during another user's drain", UNEVEN, { ...inMaintenance, ...movedAt(59, true) }, LATE],
+    ['it is approved while a maintenance migrates', UNEVEN, { ...inMaintenance, ...running }, LATE],
   ] as const) {
     it(`${result === OUTDATED ? 'replaces' : 'keeps'} the plan if ${situation}`, () => {
       expect(verdict(UNEVEN, after, { spec, ...circumstances })).to.equal(result);

@@ -56,8 +56,7 @@ describe('a policy whose approval starts no migration', () => {
   it('reports a plan as interrupted, and claims no restart, if the write that starts it gets no response', async () => {
     const world = await begin();
     const id = planOf(world);
-    // The first write records the approval.
-    world.api.failNth('applyStatus', 2, apiError(undefined), { after: true });
+    world.api.failNth('applyStatus', 1, apiError(undefined), { after: true });
     approve(world, id);
     await world.run(MINUTE);
     const dropped = world.events.filter(({ reason }) => reason === 'MigrationsDropped');
