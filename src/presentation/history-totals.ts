@@ -82,10 +82,11 @@ export function describeTotals(totals: HistoryTotals, rebootCount: number): read
     unknownDowntimes > rebootCount && countOf(unknownDowntimes - rebootCount, 'migration'),
     rebootCount > 0 && countOf(rebootCount, 'reboot'),
   ]);
-  const gap = isPartial ? ` The downtime of ${unmeasured.join(' and ')} is unknown.` : '';
+  const gap = isPartial && `The downtime of ${unmeasured.join(' and ')} is unknown.`;
+  const total = present([migrations > 0 && `Total: ${figures.join(', ')}.`, gap]).join(' ');
   return present([
     recordedSince !== null && `The record is shorter than this period: it begins at ${recordedSince}.`,
-    migrations > 0 && `Total: ${figures.join(', ')}.${gap}`,
+    total !== '' && total,
   ]);
 }
 

@@ -87,7 +87,7 @@ export function showHistory(
       lines: [
         ...tables.flat(),
         ...gaps.flatMap(wrap),
-        ...(history.length > 0 ? [''] : []),
+        ...(history.length + reboots.length > 0 ? [''] : []),
         ...notes.flatMap(wrap),
       ],
       report: { ...metadata, history, reboots, totals, ...(gaps.length > 0 && { warning: gaps.join(' ') }) },

@@ -62,11 +62,12 @@ describe('the downtime in the totals of the history', () => {
       ]);
     });
 
-  it('is unknown for a reboot without migrations, whose text says only that the record is short', () => {
+  it('is unknown for a reboot without migrations, whose text has no total of migrations', () => {
     const totals = totalHistory([], 1, [], NOW - 1_000, NOW);
     expect(totals.unknownDowntimes).to.equal(1);
     expect(describeTotals(totals, 1)).to.deep.equal([
       'The record is shorter than this period: it begins at 2030-01-01T00:00:00Z.',
+      'The downtime of 1 reboot is unknown.',
     ]);
   });
 });
