@@ -279,7 +279,8 @@ export interface MaintenanceView {
   readonly name: string;
   /** The action in words, such as `reboots nodes`. */
   readonly purpose: string;
-  readonly suspended: boolean;
+  /** Set if the maintenance starts nothing. */
+  readonly pause?: 'stopped' | 'suspended';
   readonly indicator: Indicator;
   /** What the maintenance is doing or waiting for. */
   readonly message: string;

@@ -28,7 +28,7 @@ import {
 } from './cluster-view.ts';
 import { describeKernelChange, describePosition, downGuests } from './maintenance-progress.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
-import { maintenanceMessage, readyOf } from './readiness.ts';
+import { describePause, maintenanceMessage, readyOf } from './readiness.ts';
 import { maintenancePlan } from './view-migrations.ts';
 import { viewPreview } from './view-preview.ts';
 
@@ -46,7 +46,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     namespace: metadata.namespace,
     name: metadata.name,
     purpose: isKnownAction(spec.action) ? PURPOSES[ACTIONS[spec.action].afterDrain] : 'has an unknown action',
-    suspended: isSuspended(maintenance),
+    ...(isSuspended(maintenance) && { pause: describePause(maintenance) }),
     indicator: indicatorOf(maintenance),
     message: maintenanceMessage(maintenance),
     nodes: (status.nodes ?? []).map((node) => ({

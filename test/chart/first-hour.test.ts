@@ -161,6 +161,6 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
     await type('kubectl cslb drain pve2', /Accept this downtime.*pve2 is drained/);
     await type('kubectl cslb reboot pve3', /kubectl cslb init HOST --maintenance/, 3);
     await type(`kubectl cslb init ${cluster.host} --maintenance`, /grant cslb-maintenance.*Ready/);
-    await type('kubectl cslb stop --all', /suspended/);
+    await type('kubectl cslb stop --all', /is stopped/);
   });
 });

@@ -85,7 +85,7 @@ describe('kubectl cslb, with an operator running,', () => {
     }
     const { code, stdout } = await as('viewer', 'stop --all');
     expect(code).to.equal(1);
-    expect(stdout.replaceAll('\n', ' ')).to.include(`is NOT suspended: ${refusal}`);
+    expect(stdout.replaceAll('\n', ' ')).to.include(`is NOT stopped: ${refusal}`);
     expect((await lab.policy('lab')).metadata.generation).to.equal(1);
   });
 

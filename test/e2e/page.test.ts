@@ -245,7 +245,7 @@ describe('the web UI, in a real browser,', () => {
 
       await page.getByRole('button', { name: 'Stop everything' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Stop everything' }).click();
-      await page.getByText(/BalancePolicy lab in namespace \S+ is suspended/).waitFor();
+      await page.getByText(/BalancePolicy lab in namespace \S+ is stopped/).waitFor();
       await headline(page, /is stopped/);
       await waitFor(
         "the operator's confirmation",

@@ -60,7 +60,7 @@ describe("the web UI's charts, in a real browser,", () => {
     };
     const maintenance = {
       ...({ namespace: 'lab', name: 'kernel', purpose: 'reboots nodes', indicator: 'Warning' } as const),
-      ...{ suspended: false, message: text, nodes: [node], preview },
+      ...{ message: text, nodes: [node], preview },
     };
     const clusters = state.clusters.map((each) => ({ ...each, notes: [text], maintenances: [maintenance] }));
     const quoting = (key: string, value: unknown) =>

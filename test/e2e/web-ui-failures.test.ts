@@ -275,7 +275,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await press('Stop everything');
     await sees('Not confirmed yet, trying again');
     await page.reload();
-    expect(ui.output()).to.include('Nothing was stopped yet').and.not.include('is suspended');
+    expect(ui.output()).to.include('Nothing was stopped yet').and.not.include('is stopped');
     server.forbid(/^PATCH/);
     server.recover();
     await waitFor('the result', ui.output, (text) =>

@@ -7,7 +7,7 @@ import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { startCondition } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
 import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
-import { isPlanOutdated } from '../../presentation/readiness.ts';
+import { describePause, isPlanOutdated } from '../../presentation/readiness.ts';
 import { localTime, type Reader, relativeTime } from '../../presentation/relative-time.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
@@ -94,7 +94,8 @@ async function pendingPlan(policy: StoredPolicy, request: PolicyCommandInput) {
   const { mode } = policy.spec;
   const reject = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
   if (mode !== 'Approve') throw reject(`has the mode ${mode}: plans wait for approval only in mode Approve.`);
-  if (isSuspended(policy)) throw reject('is suspended. Resume it first, and it makes a new plan.');
+  if (isSuspended(policy))
+    throw reject(`is ${describePause(policy)}. Resume it first, and it makes a new plan.`);
   const plan = planAwaitingApproval(policyOf(policy), request.io.clock.now())?.plan;
   if (!plan || plan.migrationCount === 0) throw reject('has no plan that waits for approval.');
   if (isPlanOutdated(factsOfPolicy(policy, await readVisibleObjects(request))))

@@ -1,6 +1,7 @@
 import { REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { present } from '../../lib/text/listing.ts';
+import { describePause } from '../../presentation/readiness.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { annotate } from './shared/objects.ts';
@@ -42,7 +43,7 @@ export const run = policyCommand({
 
 function obstacle(policy: StoredPolicy): string | undefined {
   const { spec } = policy;
-  if (isSuspended(policy)) return 'It is suspended, so it only makes a plan.';
+  if (isSuspended(policy)) return `It is ${describePause(policy)}, so it only makes a plan.`;
   if (spec.mode === 'DryRun') return 'Its mode is DryRun, so it only makes a plan.';
   return spec.mode === 'Approve' ? 'Its mode is Approve, so a plan waits until you approve it.' : undefined;
 }

@@ -116,14 +116,14 @@ export const stop = policyCommand({
       'one that --namespace names, and lists the migrations and reboots that still run. Flux, Argo CD ' +
       'and Helm undo the stop only by a forced replacement. It waits ten seconds for the operator ' +
       'to confirm. If the API server does not respond, it retries for five minutes.',
-    'Exit code: 1 when something could not be suspended.',
+    'Exit code: 1 when something could not be stopped.',
   ],
   options: { all: { help: 'required, to prevent stopping everything by mistake' } },
   examples: ['stop --all'],
   spansNamespaces: () => true,
   async execute(request) {
     if (request.values.all) return setSuspendOnAll(request, 'Stop');
-    throw usageError('give --all to suspend everything, or use `kubectl cslb suspend POLICY`.');
+    throw usageError('give --all to stop everything, or use `kubectl cslb suspend POLICY`.');
   },
 });
 

@@ -132,11 +132,10 @@ export function createProgressDisplay(io: CommandIo) {
 function waitOf(maintenance: StoredMaintenance): string | undefined {
   const { status = {} } = maintenance;
   const { conditions, node } = status;
-  const { message, suspended } = viewMaintenance(maintenance);
+  const { message, pause } = viewMaintenance(maintenance);
   const ready = findCondition(conditions, 'Ready');
   if (findCondition(conditions, 'Stalled')?.status === 'True') return undefined;
-  if (ready?.status === 'False' || ready?.reason === 'AwaitingNode' || suspended)
-    return `Waiting: ${message}`;
+  if (ready?.status === 'False' || ready?.reason === 'AwaitingNode' || pause) return `Waiting: ${message}`;
   // No node's entry says what a return does, or that the maintenance waits for its last guests.
   const { state } = entryOf(status, node) ?? {};
   const isReturn = state === 'Returning' || (endsDrain(maintenance.spec.action) && state === 'Waiting');

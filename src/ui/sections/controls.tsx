@@ -164,8 +164,8 @@ export function PolicyControls(props: PolicyControlsProps) {
   );
 }
 
-export function MaintenanceToggle({ actions, namespace, name, suspended }: WithActions & MaintenanceView) {
-  const toggle = suspended ? 'Resume' : 'Suspend';
+export function MaintenanceToggle({ actions, namespace, name, pause }: WithActions & MaintenanceView) {
+  const toggle = pause ? 'Resume' : 'Suspend';
   return (
     <ActionButton actions={actions} action={{ kind: `${toggle}Maintenance`, namespace, name }}>
       {`${toggle} maintenance ${name}`}

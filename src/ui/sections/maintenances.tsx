@@ -32,13 +32,13 @@ export function Maintenances({ maintenances, isStale }: MaintenancesProps) {
 }
 
 function Maintenance(maintenance: MaintenanceView) {
-  const { name, indicator, purpose, suspended, message, nodes, preview, position, down = [] } = maintenance;
+  const { name, indicator, purpose, pause, message, nodes, preview, position, down = [] } = maintenance;
   return (
     <div class="maintenance">
       <p class="said">
         <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
         {position && `, ${position}`}
-        {suspended && ', suspended'}
+        {pause && `, ${pause}`}
       </p>
       <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
         {(node) => (

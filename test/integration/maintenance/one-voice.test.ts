@@ -254,6 +254,7 @@ describe("the views of a policy's report beside later facts", function () {
       expect(site.view().headline).to.equal(
         'All work in soak is stopped. The drain of pve1 in soak is stopped.',
       );
+      expect(site.view().maintenances[0]).to.include({ pause: 'stopped' });
       expect(told(site, 100)).to.include('the maintenance soak, which is stopped');
     });
   });

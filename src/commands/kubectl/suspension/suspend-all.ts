@@ -79,7 +79,7 @@ export async function setSuspendOnAll(
     ...deleted,
   ].filter(({ error }) => error !== undefined);
   const changed = results.flatMap(({ object, error }) => (error === undefined ? [object] : []));
-  const state = suspend ? 'suspended' : 'resumed';
+  const state = suspend ? 'stopped' : 'resumed';
   const describe = (object: Pausable) =>
     isSuspended(object) === suspend
       ? `${titleOf(object)} is ${state}.`

@@ -117,7 +117,7 @@ describe('a stop with kubectl cslb', () => {
         spec: { ...spec, suspend: false },
       }));
       expect(code).to.equal(1);
-      expect(text).to.include('is NOT suspended');
+      expect(text).to.include(line === 'suspend' ? 'is NOT suspended' : 'is NOT stopped');
     });
   }
 
@@ -303,6 +303,6 @@ describe('a stop with kubectl cslb', () => {
         'Stopped since 03:00 UTC (0s ago). To resume: kubectl cslb resume lab --namespace proxmox',
       );
     server.put({ ...stored(), spec: { ...stored().spec, mode: 'Approve' } });
-    expect((await runKubectlCslb(server, ['approve'])).stderr).to.include('is suspended');
+    expect((await runKubectlCslb(server, ['approve'])).stderr).to.include('is stopped');
   });
 });

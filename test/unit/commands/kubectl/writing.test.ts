@@ -185,7 +185,7 @@ describe('kubectl cslb, when it changes policies,', () => {
 
       expect(code).to.equal(1);
       expect(['proxmox/lab', 'closed/lab', 'flux/lab'].map(isStopped)).to.deep.equal([true, false, true]);
-      expect(stdout).to.include('BalancePolicy lab in namespace closed is NOT suspended');
+      expect(stdout).to.include('BalancePolicy lab in namespace closed is NOT stopped');
       expect(stdout).to.match(/proxmox\/lab +qemu\/130 /);
     });
 
@@ -212,7 +212,7 @@ describe('kubectl cslb, when it changes policies,', () => {
       expect(server.readMaintenance('proxmox/kernel')?.metadata.annotations).to.have.property(
         'pve-cslb.io/stopped',
       );
-      expect(stdout).to.include('NodeMaintenance kernel in namespace proxmox is suspended.');
+      expect(stdout).to.include('NodeMaintenance kernel in namespace proxmox is stopped.');
       expect(stdout.replaceAll('\n', ' ')).to.include(
         'pve3 is being rebooted for proxmox/kernel. The operator waits for it, and then starts the guests 105, 107 again.',
       );
@@ -277,7 +277,7 @@ describe('kubectl cslb, when it changes policies,', () => {
 
       expect(code).to.equal(1);
       expect(passed).to.be.within(280_000, 300_000);
-      expect(stdout).to.include('BalancePolicy lab in namespace proxmox is NOT suspended');
+      expect(stdout).to.include('BalancePolicy lab in namespace proxmox is NOT stopped');
     });
 
     it('needs --all', async () => {
