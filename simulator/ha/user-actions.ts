@@ -16,7 +16,9 @@ const SHUTDOWN_TIMEOUT_MS = 60_000;
 /** Starts the task that Proxmox starts for a user's action (docs/development/proxmox-api.md §14.3). */
 export function actAsUser(cluster: Cluster, guest: Guest, action: UserAction): Task {
   const isHa = isHaManaged(cluster, guest);
-  // Proxmox refuses this before it creates a task.
+  // Proxmox refuses these two before it creates a task.
+  if (guest.type === 'lxc' && guest.status !== 'stopped' && action === 'start')
+    throw new Error(`${nameOf(guest)} already running`);
   if (guest.type === 'lxc' && guest.status === 'stopped' && ['stop', 'shutdown'].includes(action))
     throw new Error(`${nameOf(guest)} not running`);
   const command = (name: string, finish: () => void) =>

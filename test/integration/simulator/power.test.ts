@@ -92,6 +92,7 @@ describe('the simulator, asked for the power of nodes and guests,', () => {
     await clock.advance(40_000);
     expect(statuses()).to.deep.equal(['running', 'running', 'running']);
     expect(await post('/nodes/pve1/lxc/200/status/start')).to.equal('500 CT 200 already running');
+    expect(() => simulator.control.actAsUser(200, 'start')).to.throw('CT 200 already running');
     await post('/nodes/pve1/qemu/100/status/start');
     const ended = simulator.cluster
       .tasks()
