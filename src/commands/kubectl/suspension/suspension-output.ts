@@ -83,9 +83,12 @@ function inFlightLines(objects: readonly Pausable[]): readonly string[] {
 function rebootLines({ metadata, status }: StoredMaintenance): readonly string[] {
   if (status?.reboot === undefined) return [];
   const { node, guests = [] } = status.reboot;
-  const restartClause = guests.length === 0 ? '' : `, and then starts the guests ${guests.join(', ')} again`;
+  const starts =
+    guests.length === 0
+      ? ''
+      : ` The guests ${guests.join(', ')} get one start after the boot, and a start that has failed is not repeated.`;
   return [
-    `${node} is being rebooted for ${metadata.namespace}/${metadata.name}. The operator waits for it${restartClause}.`,
+    `${node} is being rebooted for ${metadata.namespace}/${metadata.name}. The operator waits for it.${starts}`,
   ];
 }
 

@@ -214,7 +214,7 @@ describe('kubectl cslb, when it changes policies,', () => {
       );
       expect(stdout).to.include('NodeMaintenance kernel in namespace proxmox is stopped.');
       expect(stdout.replaceAll('\n', ' ')).to.include(
-        'pve3 is being rebooted for proxmox/kernel. The operator waits for it, and then starts the guests 105, 107 again.',
+        'pve3 is being rebooted for proxmox/kernel. The operator waits for it. The guests 105, 107 get one start after the boot, and a start that has failed is not repeated.',
       );
       expect(stdout).to.match(
         /To end the stop later:\n {2}kubectl cslb resume --all --namespace proxmox --kubeconfig .*\n$/,
