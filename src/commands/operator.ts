@@ -96,6 +96,7 @@ async function runOperator(
     policies: () => (isLeader() ? operator.policies() : []),
     clusters: () => (isLeader() ? operator.clusters() : []),
     maintenances: () => (isLeader() ? operator.maintenances() : []),
+    bootTimeOf: (cluster, node) => operator.bootTimeOf(cluster, node),
     unsavedCheckpoints: () => operator.unsavedCheckpoints(),
   });
   const access = { userAgent: 'pve-cslb-operator', requestTimeoutMs: API_TIMEOUT_MS, clock, logger };

@@ -11,7 +11,7 @@ import { ifNodeResponds } from '../../lib/local-error.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { LookContext } from './guest-finding.ts';
 import type { RetreatCheck } from './retreats.ts';
-import type { ListedGuest } from './watch-record.ts';
+import { isHarmed, type ListedGuest } from './watch-record.ts';
 
 /** Reads whether a container that is stopped on its target could be migrated back to its source, and started there. */
 export async function checkRetreat(context: LookContext, guest: ListedGuest): Promise<RetreatCheck> {
@@ -20,7 +20,10 @@ export async function checkRetreat(context: LookContext, guest: ListedGuest): Pr
   const inventory = await ifNodeResponds(context.readInventory());
   const reading = await ifNodeResponds(proxmox.examineGuest({ vmid, type, node, target }, signal));
   const examination = reading?.kind === 'Examined' ? reading : undefined;
-  const refusal = examination?.refusals.find((each) => each.node === target)?.reasons.join(', and ');
+  const storedRefusal = isHarmed(guest) ? guest.refusal : undefined;
+  const refusal = examination
+    ? examination.refusals.find((each) => each.node === target)?.reasons.join(', and ')
+    : storedRefusal;
   // After a Bulk Shutdown, somebody relies on guests staying down.
   if (inventory?.bulkShutdown) return { retreat: 'Ended', refusal };
   const mayStart = await ifNodeResponds(proxmox.mayStartGuest(vmid, signal));

@@ -172,14 +172,14 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
   if (refusal !== undefined) {
     const cause = asSentence(`Proxmox does not let it go back to ${source}: ${refusal}`);
     return retreat === 'Blocked'
-      ? `${cause} It is migrated back once Proxmox allows that. ${repair}`
+      ? `${cause} It is migrated back if Proxmox allows that within three hours of its arrival. ${repair}`
       : `${cause} ${repairAdvice(guest, `pct start ${vmid}`)}`;
   }
   switch (retreat) {
     case 'Due':
       return `It is migrated back to ${source} and started there, unless its policy or maintenance is stopped or deleted. In that case, ${commands}.`;
     case 'Blocked':
-      return `It is migrated back once ${source} is online and has room for its disks and its memory, and Proxmox reports its configuration. ${repair}`;
+      return `It is migrated back if, within three hours of its arrival, ${source} is online and has room for its disks and its memory, and Proxmox reports its configuration. ${repair}`;
     case 'Forbidden':
       return `The credentials lack VM.PowerMgmt, so move it back by hand: ${commands}. ${repair}`;
     case 'Ended':

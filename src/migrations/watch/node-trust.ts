@@ -1,4 +1,4 @@
-import type { Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import type { HarmedGuest, Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import type { ClusterNode } from '../../balancing/model/cluster.ts';
 import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
@@ -7,7 +7,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { FAILURE_RETENTION_MS, isFailingRepeatedly } from '../record/failing-targets.ts';
-import { openHarm, WATCH_MS, type WatchRecord } from './watch-record.ts';
+import { hasExpired, openHarm, WATCH_MS, type WatchRecord } from './watch-record.ts';
 import { causeOf, harmStateOf, suspectedNode } from './watch-state.ts';
 
 /**
@@ -80,13 +80,28 @@ export function liveIncidents({ incidents = [] }: WatchRecord, now: number): rea
   return incidents.filter(({ time }) => isTimeWithinSpan(time, FAILURE_RETENTION_MS, now));
 }
 
-/** Returns the starts that nodes have failed within a day, unless the guest has run there since or a user has retried the node. */
-export function unrepairedStarts(record: WatchRecord, now: number): readonly Incident[] {
+/**
+ * Returns the starts that nodes have failed within a day, unless the node has booted or run that guest since, or a user
+ * has retried it.
+ *
+ * @param bootTimeOf Returns undefined for a node whose last boot is unknown.
+ */
+export function unrepairedStarts(
+  record: WatchRecord,
+  now: number,
+  bootTimeOf: (node: string) => number | undefined,
+): readonly Incident[] {
   // A start after a reboot leaves no incident, so only the guest's entry shows it.
-  const listedStarts = (record.harmedGuests ?? [])
+  const listedStarts = liveHarm(record, now)
     .filter((guest) => harmStateOf(guest) === 'RunsElsewhere')
     .map(({ target, vmid, type, harmTime }) => ({ node: target, vmid, type, time: harmTime }));
-  return [...liveIncidents(record, now).filter(({ failedStart }) => failedStart), ...listedStarts];
+  const starts = [...liveIncidents(record, now).filter(({ failedStart }) => failedStart), ...listedStarts];
+  return starts.filter(({ node, time }) => Date.parse(time) >= (bootTimeOf(node) ?? 0));
+}
+
+/** Returns the harmed guests that still count against their nodes. */
+function liveHarm({ harmedGuests = [] }: WatchRecord, now: number): readonly HarmedGuest[] {
+  return harmedGuests.filter((guest) => !hasExpired(guest, now));
 }
 
 /** Adds an incident. A guest counts once for each node, because one that keeps failing says nothing about the node. */
@@ -160,14 +175,14 @@ function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): N
   const series = incidents.filter((incident) => lastIncident && countsAgainst(incident, lastIncident.type));
   if (isFailingRepeatedly({ failures: series.length }))
     return { cause: `guests were harmed there in a row (${vmidsOf(series)})`, remedy };
-  const failedStart = unrepairedStarts(record, now).findLast(
-    (each) => each.node === node.name && !hasBootedSince(node, Date.parse(each.time), now),
+  const failedStart = unrepairedStarts(record, now, () => listedBootTime(node.uptimeSeconds, now)).findLast(
+    (each) => each.node === node.name,
   );
   if (failedStart) {
     const noun = failedStart.type === 'lxc' ? 'container' : 'VM';
     return { cause: `${noun} ${failedStart.vmid} did not start there`, remedy };
   }
-  const guest = record.harmedGuests?.find(
+  const guest = liveHarm(record, now).find(
     (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
   );
   if (!guest) return undefined;

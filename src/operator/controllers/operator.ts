@@ -9,6 +9,7 @@ import {
   type StoredMaintenance,
   type StoredPolicy,
 } from '../../resources/kinds.ts';
+import type { ClusterDirectory } from '../coordination/cluster-directory.ts';
 import { withStalledOrphans } from '../maintenance-lifecycle/checkpoint.ts';
 import { createCheckpointStore } from '../maintenance-lifecycle/checkpoint-store.ts';
 import { createPolicyController } from './balance-policy/controller.ts';
@@ -64,6 +65,7 @@ export function createOperator(options: OperatorOptions) {
   };
   const { clusters, policies, maintenances } = caches;
   const checkpoints = createCheckpointStore(options);
+  let directory: ClusterDirectory | undefined;
 
   async function prepare(): Promise<void> {
     await crds.wait(signal);
@@ -84,6 +86,7 @@ export function createOperator(options: OperatorOptions) {
   async function runUntilStopped(): Promise<void> {
     if (!(await resolvesBeforeAbort(prepare(), signal))) return;
     const services = createServices({ ...options, signal, graceSignal }, caches, checkpoints);
+    directory = services.clusters.directory;
     const controllers = CONTROLLER_FACTORIES.map((create) => create(services));
     await Promise.all([
       runControllers(services, controllers),
@@ -124,6 +127,7 @@ export function createOperator(options: OperatorOptions) {
     clusters: clusters.list,
     /** Lists the cached maintenances, and the deleted ones that the operator cannot clean up after. */
     maintenances: () => withStalledOrphans(maintenances.list(), checkpoints.list(), clock.now()),
+    bootTimeOf: (cluster: string, node: string) => directory?.bootTimes.get(cluster)?.get(node),
     unsavedCheckpoints: checkpoints.countUnsaved,
   };
 }

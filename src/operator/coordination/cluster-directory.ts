@@ -35,6 +35,7 @@ type Handler = (key: string) => void;
 
 export function createClusterDirectory() {
   const states = new Map<string, ClusterState>();
+  const bootTimes = new Map<string, ReadonlyMap<string, number | undefined>>();
   const changeHandlers: Handler[] = [];
   const probeHandlers: Handler[] = [];
   const notify = (handlers: readonly Handler[], key: string) => {
@@ -48,8 +49,11 @@ export function createClusterDirectory() {
       if (!isDeepStrictEqual(before, state)) notify(changeHandlers, key);
     },
     delete(key: string): void {
+      bootTimes.delete(key);
       if (states.delete(key)) notify(changeHandlers, key);
     },
+    /** The nodes' boot times from each PveCluster's last successful probe. They waver, so they wake no controller. */
+    bootTimes,
     /** Calls `handler` after each `set` or `delete` that changes a PveCluster's entry. */
     onChange: (handler: Handler) => void changeHandlers.push(handler),
     /** Requests a new probe, because a policy ran into a cluster-wide error. */

@@ -9,7 +9,13 @@ import { registerProcessMetrics } from './process-metrics.ts';
 import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
 import { registerGauges, registerStatusGauges } from './read-gauge.ts';
 import { registerReconcileMetrics } from './reconcile-metrics.ts';
-import { clusterGauges, DETAILED_POLICY_GAUGES, MAINTENANCE_GAUGES, POLICY_GAUGES } from './status-gauges.ts';
+import {
+  type BootTimeOf,
+  clusterGauges,
+  DETAILED_POLICY_GAUGES,
+  MAINTENANCE_GAUGES,
+  POLICY_GAUGES,
+} from './status-gauges.ts';
 import { registerWorkQueueMetrics } from './work-queue-metrics.ts';
 
 export interface OperatorMetricsOptions {
@@ -28,6 +34,7 @@ export interface OperatorMetricsOptions {
   readonly policies: () => readonly StoredPolicy[];
   readonly clusters: () => readonly StoredCluster[];
   readonly maintenances: () => readonly StoredMaintenance[];
+  readonly bootTimeOf?: BootTimeOf;
   /** Counts the maintenances whose checkpoint is not stored. */
   readonly unsavedCheckpoints?: () => number;
 }
@@ -37,11 +44,11 @@ export type OperatorMetrics = ReturnType<typeof createOperatorMetrics>;
 
 /** Creates the metrics in a private registry, because tests run several operators in one process. */
 export function createOperatorMetrics(options: OperatorMetricsOptions) {
-  const { clock, policies, clusters } = options;
+  const { clock, policies, clusters, bootTimeOf } = options;
   const registry = new Registry();
   registerProcessMetrics(registry, options.version, clock, options.eventLoopLagMs);
   registerStatusGauges(registry, 'policy', policies, clock, POLICY_GAUGES);
-  registerStatusGauges(registry, 'cluster', clusters, clock, clusterGauges());
+  registerStatusGauges(registry, 'cluster', clusters, clock, clusterGauges(bootTimeOf));
   registerStatusGauges(registry, 'maintenance', options.maintenances, clock, MAINTENANCE_GAUGES);
   registerGauges(registry, {
     pve_cslb_maintenance_unsaved_checkpoints: {
@@ -55,7 +62,7 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
   const kubernetesClient = registerKubernetesClientMetrics(registry, options.apiServer);
   const detailed = new Registry();
   registerStatusGauges(detailed, 'policy', policies, clock, DETAILED_POLICY_GAUGES);
-  registerStatusGauges(detailed, 'cluster', clusters, clock, clusterGauges('Detailed'));
+  registerStatusGauges(detailed, 'cluster', clusters, clock, clusterGauges(bootTimeOf, 'Detailed'));
   const migrations = registerMigrationMetrics(registry, detailed, policies);
   const proxmoxClient = registerProxmoxClientMetrics(registry, detailed);
   // The detailed registry shares all other metrics, so this must come last.

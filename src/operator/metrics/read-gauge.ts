@@ -1,4 +1,5 @@
 import { Gauge, type Registry } from 'prom-client';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { Clock } from '../../lib/clock.ts';
 
 export interface Sample {
@@ -19,7 +20,7 @@ export interface ReadGauge<Source extends readonly unknown[] = []> {
 export type ReadGauges<Source extends readonly unknown[] = []> = Readonly<Record<string, ReadGauge<Source>>>;
 
 /** Gauges computed from each object's status, and labelled with the object's namespace and name. */
-export type StatusGauges<Status> = ReadGauges<[status: Status, clock: Clock]>;
+export type StatusGauges<Status> = ReadGauges<[status: Status, clock: Clock, key: string]>;
 
 interface ObjectWithStatus<Status> {
   readonly metadata: { readonly namespace: string; readonly name: string };
@@ -52,10 +53,12 @@ export function registerStatusGauges<Status extends object>(
     const readAll = () =>
       // The cast of `{}` is safe, because every field of a status is optional.
       objects().flatMap(({ metadata: { namespace, name }, status = {} as Status }) =>
-        samplesOf(read(status, clock)).map(({ labels, value }) => ({
-          labels: { namespace, [kind]: name, ...labels },
-          value,
-        })),
+        samplesOf(read(status, clock, objectKey({ metadata: { namespace, name } }))).map(
+          ({ labels, value }) => ({
+            labels: { namespace, [kind]: name, ...labels },
+            value,
+          }),
+        ),
       );
     registerGauges(registry, {
       [gauge]: { help, labels: ['namespace', kind, ...labels], read: readAll },

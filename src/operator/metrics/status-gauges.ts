@@ -165,8 +165,14 @@ export const DETAILED_POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
   },
 };
 
+/** Returns when a node of the PveCluster with this `namespace/name` has booted. Undefined if that is unknown. */
+export type BootTimeOf = (cluster: string, node: string) => number | undefined;
+
 /** Returns the gauges for the conditions, the harmed guests and the token of each PveCluster. */
-export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
+export const clusterGauges = (
+  bootTimeOf: BootTimeOf | undefined,
+  detail?: 'Detailed',
+): StatusGauges<PveClusterStatus> => ({
   pve_cslb_cluster_condition: {
     help: 'The status of a condition of the PveCluster: 1 is True, 0 is False, -1 is Unknown. Absent while the PveCluster does not have the condition.',
     labels: detail ? ['condition', 'status'] : ['condition'],
@@ -183,11 +189,10 @@ export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatu
   pve_cslb_cluster_node_failed_start: {
     help: 'Set to 1 for a node that has failed to start a guest within a day, and has not run that guest or been retried since.',
     labels: ['node'],
-    read: (status, clock) =>
-      unique(unrepairedStarts(status, clock.now()).map(({ node }) => node)).map((node) => ({
-        labels: { node },
-        value: 1,
-      })),
+    read(status, clock, key) {
+      const starts = unrepairedStarts(status, clock.now(), (node) => bootTimeOf?.(key, node));
+      return unique(starts.map(({ node }) => node)).map((node) => ({ labels: { node }, value: 1 }));
+    },
   },
   pve_cslb_cluster_token_remaining_seconds: {
     help: 'The seconds until the token expires; negative afterwards. Absent if it never does, or if that is unknown.',

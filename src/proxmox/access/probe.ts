@@ -6,6 +6,7 @@ import type { HostMemory } from '../inventory/host-memory.ts';
 import { observeLoads } from '../loads/load-store.ts';
 import { readClusterStatus } from '../responses/cluster.ts';
 import { clusterResources, isGuest } from '../responses/cluster-resources.ts';
+import { listedBootTime } from '../responses/node-status.ts';
 import { bind, type ProxmoxReader } from '../responses/reader.ts';
 import { object, text } from '../responses/schema.ts';
 import { readIdentity } from './identity.ts';
@@ -67,8 +68,9 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling
   const { nodes } = status.corosync;
   const online = nodes.filter((node) => node.isOnline).map((node) => node.name);
   const guests = resources.filter((entry) => isGuest(entry) && !entry.template);
-  const bootedNodes = resources
-    .filter((entry) => entry.type === 'node' && isJustBooted(Number(entry.uptime)))
+  const nodeEntries = resources.filter((entry) => entry.type === 'node');
+  const bootedNodes = nodeEntries
+    .filter((entry) => isJustBooted(Number(entry.uptime)))
     .map(({ node }) => String(node))
     .toSorted();
   const responses = [versionResponse, permissionsResponse, status, resourcesResponse];
@@ -89,6 +91,13 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling
     /** The names of the nodes that are not online, sorted. */
     offlineNodes: nodes.flatMap((node) => (node.isOnline ? [] : node.name)).toSorted(),
     ...(bootedNodes.length > 0 && { bootedNodes }),
+    /** When each node has booted, on the Proxmox clock. */
+    bootTimes: new Map(
+      nodeEntries.map(({ node, uptime }) => [
+        String(node),
+        listedBootTime(Number(uptime), resourcesResponse.proxmoxTime),
+      ]),
+    ),
     loads: observeLoads(resources, sampling?.hostMemory.estimate(resources)),
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },

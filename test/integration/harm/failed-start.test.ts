@@ -3,6 +3,8 @@
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { STOPPED } from '../../../src/api/resource.ts';
+import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import { clusterGauges } from '../../../src/operator/metrics/status-gauges.ts';
 import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
 import { container, HA, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
@@ -71,6 +73,23 @@ describe('a policy whose container does not start on its target', () => {
     expect(site.migrations.at(-1)?.target).to.equal('pve2');
   });
 
+  it('names the target in Ready and in the gauge until that node has booted again', async () => {
+    const site = await failOnce();
+    function samples() {
+      const { clusters = () => [], bootTimeOf } = site.operators.at(-1)?.current() ?? {};
+      const gauge = clusterGauges(bootTimeOf).pve_cslb_cluster_node_failed_start;
+      return clusters().map((each) => gauge?.read(each.status ?? {}, site.clock, objectKey(each)))[0];
+    }
+    site.control.reboot('pve3');
+    await site.pass(15);
+    expect(site.ready()).to.contain('pve2 receives no guests');
+    expect(samples()).to.deep.equal([{ labels: { node: 'pve2' }, value: 1 }]);
+    site.control.reboot('pve2');
+    await site.pass(30);
+    expect(site.ready()).not.to.contain('pve2 receives no guests');
+    expect(samples()).to.deep.equal([]);
+  });
+
   it('stops all work if the target crashes, although HA runs the container elsewhere', async () => {
     const site = await failOnce(HA);
     site.control.panic('pve2');
@@ -93,9 +112,43 @@ describe('a rolling reboot whose container has gone back to another node', () =>
     expect(site.maintenance().node).to.equal(undefined);
     await site.passWithoutOperator(2 * DAY_MINUTES);
     await site.pass(15);
+    expect(site.condition('Stalled')).to.include({ reason: 'GuestHarmed' });
+    site.accept();
+    await site.pass(5);
     expect(site.condition('Stalled')).to.include({ reason: 'NodeDegraded' });
     expect([site.rebooted(), site.down(), site.failedStarts(101)]).to.deep.equal([['pve1'], [], 1]);
   });
+});
+
+describe('a maintenance whose container has gone back to the node that it drains', () => {
+  const open = badBootSites();
+
+  async function stall(spec: object) {
+    const site = await open([container(101, 'pve1', 2), vm(201, 'pve2', 4), vm(301, 'pve3', 12)]);
+    site.control.failStarts('pve2');
+    site.maintain({ ...spec, ...RESTART });
+    await site.until(() => site.failedStarts(101) > 0);
+    await site.pass(5);
+    site.control.allowStarts('pve2');
+    return site;
+  }
+
+  for (const [kind, spec] of [
+    ['drain', { action: 'Drain', nodes: ['pve1'] }],
+    ['rolling reboot', { action: 'Reboot', nodes: ['*'], onlyIf: 'Always' }],
+  ] as const)
+    it(`stalls a ${kind} until the harm is accepted, despite a reboot of the container and two days`, async () => {
+      const site = await stall(spec);
+      const state = () => [site.condition('Stalled')?.reason, site.migrations.length, site.rebooted()];
+      site.control.actAsUser(101, 'reboot');
+      await site.pass(15);
+      expect(state()).to.deep.equal(['GuestHarmed', 2, []]);
+      await site.passWithoutOperator(2 * DAY_MINUTES);
+      await site.pass(10);
+      expect(state()).to.deep.equal(['GuestHarmed', 2, []]);
+      site.accept();
+      await site.until(() => site.nodeOf(101) !== 'pve1');
+    });
 });
 
 describe('a container whose way back Proxmox refuses', () => {
@@ -107,10 +160,7 @@ describe('a container whose way back Proxmox refuses', () => {
     site.control.failStarts('pve2');
     site.maintain({ action: 'Drain', nodes: ['pve1'], ...RESTART });
     await site.pass(10);
-    for (const outlook of [
-      'It is migrated back once Proxmox allows that.',
-      'Find and fix the cause, then run',
-    ]) {
+    for (const outlook of ['if Proxmox allows that within three hours', 'Find and fix the cause, then run']) {
       expect(site.condition('Stalled')?.message)
         .to.match(/does not let it go back to pve1: .*upgrade its packages .*9\.2\.33/)
         .and.contain(outlook)
@@ -118,6 +168,11 @@ describe('a container whose way back Proxmox refuses', () => {
       await site.passWithoutOperator(180);
       await site.pass(2);
     }
+    await site.control.updateNode('pve1', '9.3');
+    await site.pass(10);
+    expect(site.condition('Stalled')?.message)
+      .to.contain('run `pct migrate 101 pve1` on pve2')
+      .and.not.contain('upgrade its packages');
     expect(site.maintenance().history).to.have.lengthOf(1);
   });
 

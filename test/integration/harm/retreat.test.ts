@@ -106,7 +106,9 @@ describe('a container that does not start at home after a reboot', () => {
     site.control.setNodeOffline('pve2');
     await site.pass(10);
     expect(movesOf(site, 101)).to.have.lengthOf(2);
-    expect(site.condition('Stalled')?.message).to.contain('It is migrated back once pve2 is online');
+    expect(site.condition('Stalled')?.message).to.contain(
+      'It is migrated back if, within three hours of its arrival, pve2 is online',
+    );
     site.control.setNodeOnline('pve2');
     await site.pass(6);
     expect(site.nodeOf(101)).to.equal('pve2');

@@ -95,7 +95,11 @@ describe('a drain whose action is changed to Return', function () {
     await site.pass(15);
     expect(site.migrations.length).to.be.above(before);
     expect(site.maintenance()).to.not.have.any.keys('hold', 'node');
-    const samples = MAINTENANCE_GAUGES.pve_cslb_maintenance_condition?.read(site.maintenance(), site.clock);
+    const samples = MAINTENANCE_GAUGES.pve_cslb_maintenance_condition?.read(
+      site.maintenance(),
+      site.clock,
+      'lab/lab',
+    );
     expect(samples).to.deep.include.members([
       { labels: { condition: 'Ready' }, value: 1 },
       { labels: { condition: 'Complete' }, value: 0 },

@@ -18,6 +18,7 @@ const PROBE: ClusterProbe = {
   quorate: true,
   nodes: { total: 3, online: 3 },
   offlineNodes: [],
+  bootTimes: new Map(),
   guests: { total: 9, running: 8 },
   missingPrivileges: [],
   proxmoxTime: 0,

@@ -182,6 +182,7 @@ async function probe(
     // The identity is stored before any work starts, or the next probe would discard that work's records too.
     await record.storeWithRetry((status) => ({ ...status, identity }));
   }
+  services.clusters.directory.bootTimes.set(key, probe.bootTimes);
   const offline = offlineNodes.slice(0, MAX_OFFLINE_NODES);
   const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
   const tokenExpiresAt = await proxmox.readTokenExpiry(probe.proxmoxTime, signal);

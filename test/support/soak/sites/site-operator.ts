@@ -91,13 +91,15 @@ export function startSiteOperator(
     operator.run().catch((error: unknown) => {
       if (!killed.signal.aborted) errors.push(`The operator ended with ${inspect(error)}`);
     });
-    return { stopping, killed };
+    return { stopping, killed, operator };
   }
 
   let run = start();
   const kill = () => run.killed.abort(new ProcessEnded('the operator was killed'));
   return {
     ...{ errors, warnings, link, kill },
+    /** Returns the present process, whose state the metrics describe. */
+    current: () => run.operator,
     leapWall: clock.leapWall,
     /** Ends the process, and starts another after `downMs`. Does nothing during another restart. */
     async restart(how: 'Gracefully' | 'ByKill', downMs: number): Promise<void> {

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { checkRetreat } from '../../../../src/migrations/watch/check-retreat.ts';
 import type { LookContext } from '../../../../src/migrations/watch/guest-finding.ts';
+import type { ListedGuest } from '../../../../src/migrations/watch/watch-record.ts';
 import {
   absentNode,
   cluster,
@@ -12,7 +13,7 @@ import {
   volume,
 } from '../../../support/balancing/cluster-model.ts';
 import { UNREACHABLE } from '../../../support/policies/look-context.ts';
-import { msAt, watched } from '../../../support/policies/watch-entries.ts';
+import { harmed, msAt, watched } from '../../../support/policies/watch-entries.ts';
 
 /** Container 101 has a limit of 24Gi, and left pve1 90 seconds ago. */
 const CONTAINER = guest(101, 'pve2', { type: 'lxc', status: 'stopped', memoryMaxBytes: gib(24) });
@@ -51,7 +52,14 @@ function answer(value: unknown) {
   return value;
 }
 
-function check({ examination = examined(), mayStart = true, quorate = true, bulkShutdown, ...traits }: Lab) {
+function check({
+  examination = examined(),
+  mayStart = true,
+  quorate = true,
+  bulkShutdown,
+  entry = watched({ type: 'lxc' }),
+  ...traits
+}: Lab) {
   const model = cluster({ nodes: source(16), guests: guestsAfter(89), ...(traits as Partial<Cluster>) });
   const context = {
     proxmox: { mayStartGuest: async () => answer(mayStart), examineGuest: async () => examination },
@@ -62,7 +70,7 @@ function check({ examination = examined(), mayStart = true, quorate = true, bulk
       proxmoxTime: msAt(60),
     }),
   };
-  return checkRetreat(context as unknown as LookContext, watched({ type: 'lxc' }));
+  return checkRetreat(context as unknown as LookContext, entry as ListedGuest);
 }
 type Lab = Readonly<Record<string, unknown>>;
 
@@ -112,4 +120,10 @@ describe('the check of a retreat', () => {
         retreat,
         refusal: 'too old, and too small',
       }));
+
+  it('keeps a stored refusal only while the container cannot be examined', async () => {
+    const entry = harmed({ type: 'lxc', refusal: 'too old' });
+    expect((await check({ entry, examination: { kind: 'Unreadable' } })).refusal).to.equal('too old');
+    expect((await check({ entry })).refusal).to.equal(undefined);
+  });
 });

@@ -33,6 +33,8 @@ const ARRIVED = watched({ type: 'lxc', restart: 'Allowed' });
 const inStage = (retreat: string, changes: object = {}) => harmed({ type: 'lxc', retreat, ...changes });
 const backIn = (retreat: string) => inStage(retreat, { node: 'pve1', startTime: timeAt(100) });
 const DOWN = lookAt(60, FAILED_START);
+const LATE = lookAt(HOURS_3 + 1, FAILED_START);
+const REFUSED = { refusal: 'too old' };
 
 describe('the next step of a retreat', () => {
   const CASES: readonly (readonly [string, ListedGuest, JudgedLook, string | undefined])[] = [
@@ -63,6 +65,19 @@ describe('the next step of a retreat', () => {
       lookAt(HOURS_3 + 1, FAILED_START),
       undefined,
     ],
+    ['a refusal that is over three hours old', inStage('Ended', REFUSED), LATE, 'Check'],
+    [
+      'an old refusal whose container has left',
+      inStage('Ended', { ...REFUSED, node: 'pve3' }),
+      LATE,
+      undefined,
+    ],
+    [
+      'an old refusal that is accepted',
+      inStage('Ended', { ...REFUSED, acceptedTime: timeAt(60) }),
+      LATE,
+      undefined,
+    ],
     ['a retreat whose container has left its target', inStage('Due', { node: 'pve3' }), DOWN, undefined],
     ['a retreat that has ended', inStage('Ended'), DOWN, undefined],
     ['a container whose harm is accepted', inStage('Due', { acceptedTime: timeAt(60) }), DOWN, undefined],
@@ -91,6 +106,18 @@ describe('the stage of a retreat after a look', () => {
       'Blocked',
     ],
     ['the container cannot be read for an hour', inStage('Blocked'), found(3_600, UNREADABLE), 'Blocked'],
+    [
+      'the first look of a run comes after three hours',
+      inStage('Blocked'),
+      lookAt(HOURS_3 + 1, FAILED_START, { suspectFor: 0 }),
+      'Ended',
+    ],
+    [
+      'a refusal is lifted only after three hours',
+      inStage('Blocked', REFUSED),
+      { ...LATE, retreatCheck: { retreat: 'Due' } },
+      'Ended',
+    ],
     ['a user has moved the container', inStage('Due'), found(90, { kind: 'Moved', node: 'pve3' }), 'Ended'],
     [
       'the start has just been requested',
@@ -130,6 +157,16 @@ describe('a node that has failed to start a container', () => {
   it('is the only node that accepts no guests, until it has booted again', () => {
     const { nodes } = withHarmfulNodes(inventoryAt(60, { pve2: 600, pve3: 86_400 }), RECORD).cluster;
     expect(nodes.map(({ noGuestsReason }) => noGuestsReason)).to.deep.equal([undefined, undefined]);
+  });
+
+  it('accepts guests a day after the harm or the last move, although the guest stays listed', () => {
+    const reasonAt = (seconds: number, changes: object = {}) =>
+      withHarmfulNodes(inventoryAt(seconds, { pve2: 900_000 }), {
+        harmedGuests: [{ ...ELSEWHERE, ...changes }],
+      }).cluster.nodes[0]?.noGuestsReason;
+    expect(reasonAt(86_460)).to.contain('did not start there');
+    expect(reasonAt(86_461)).to.equal(undefined);
+    expect(reasonAt(87_300, { startTime: timeAt(900) })).to.contain('did not start there');
   });
 
   it('is treated like a node on which a VM did not start after a reboot', () =>

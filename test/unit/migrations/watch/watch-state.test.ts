@@ -92,10 +92,15 @@ describe('the entry of a guest that runs elsewhere', () => {
     expect(statesAfter(3_600, 'Restarted', { state: 'Stopped' })).to.deep.equal(['RunsElsewhere']);
   });
 
-  it('ends a day after the harm, or after a later move', () => {
-    expect(statesAfter(DAY + 60, 'Restarted')).to.deep.equal(['RunsElsewhere']);
-    expect(statesAfter(DAY + 61, 'Restarted')).to.deep.equal([]);
-    expect(statesAfter(DAY + 900, 'Restarted', { startTime: timeAt(900) })).to.deep.equal(['RunsElsewhere']);
+  it('stays for days, unless its harm is accepted', () => {
+    expect(statesAfter(3 * DAY, 'Restarted')).to.deep.equal(['RunsElsewhere']);
+    expect(statesAfter(3 * DAY, 'Restarted', { acceptedTime: timeAt(90) })).to.deep.equal([]);
+  });
+
+  it('stays if its owner restarts the guest', () => {
+    const guest = harmed(ELSEWHERE);
+    const look = { finding: { kind: 'Well', wasRestarted: true }, proxmoxTime: msAt(900) } as JudgedLook;
+    expect(afterLook({ harmedGuests: [guest] }, guest, look).harmedGuests).to.deep.equal([guest]);
   });
 
   it('counts as a failed start of its target, as an incident does for a day', () => {
@@ -103,7 +108,8 @@ describe('the entry of a guest that runs elsewhere', () => {
       harmedGuests: [harmed(ELSEWHERE), harmed({ vmid: 102, target: 'pve4' })],
       incidents: [incident({ node: 'pve3', failedStart: true }), incident({ node: 'pve5' })],
     };
-    const nodesAt = (seconds: number) => unrepairedStarts(record, msAt(seconds)).map(({ node }) => node);
+    const nodesAt = (seconds: number) =>
+      unrepairedStarts(record, msAt(seconds), () => undefined).map(({ node }) => node);
     expect([nodesAt(60), nodesAt(DAY)]).to.deep.equal([['pve3', 'pve2'], ['pve2']]);
   });
 });

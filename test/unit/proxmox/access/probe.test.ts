@@ -38,7 +38,8 @@ function run(change: Record<string, unknown> = {}) {
 
 describe('probe', () => {
   it("reports the cluster's identity and health", async () => {
-    const { loads, ...found } = await run();
+    const { loads, bootTimes, ...found } = await run();
+    expect([...bootTimes.keys()]).to.deep.equal(['pve1', 'pve2', 'pve3']);
     expect([...loads.nodes.keys()]).to.deep.equal(['pve1', 'pve2', 'pve3']);
     expect(found).to.deep.equal({
       version: '9.1.2',
