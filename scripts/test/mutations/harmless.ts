@@ -229,7 +229,12 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/judge-look.ts',
-    counts: { retreatStep: 1, afterLook: 1 },
+    counts: { retreatStep: 1, reportsRefusal: 1, afterLook: 1 },
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/watch/check-retreat.ts',
+    counts: { checkRetreat: 1 },
     reason: NARROWS,
   },
   {

@@ -30,13 +30,17 @@ function isOwn({ history = [], nodes = [] }: NodeMaintenanceStatus, guest: Watch
 }
 
 /**
- * Returns the guests that stall the maintenance. Those include its own guests that run elsewhere, or it would try them
- * on the next node. A return goes on despite them, because it would otherwise keep the policies waiting.
+ * Returns the guests that stall the maintenance. A guest that runs elsewhere does so if it is the maintenance's own, or
+ * on one of its nodes, because it would be tried on the next node.
+ * A return goes on despite them, because it would otherwise keep the policies waiting.
  */
 function stallingGuests(status: NodeMaintenanceStatus, lists: WatchRecord): readonly HarmedGuest[] {
   const openGuests = openHarm(lists);
   if (nodeIn(status, 'Returning')) return openGuests;
-  return unacceptedHarm(lists).filter((guest) => openGuests.includes(guest) || isOwn(status, guest));
+  const isOnOwnNode = ({ node }: HarmedGuest) => status.nodes?.some(({ name }) => name === node);
+  return unacceptedHarm(lists).filter(
+    (guest) => openGuests.includes(guest) || isOwn(status, guest) || isOnOwnNode(guest),
+  );
 }
 
 /** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */

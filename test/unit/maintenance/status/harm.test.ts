@@ -135,7 +135,13 @@ describe('a guest that did not start, and runs elsewhere', () => {
     expect(waitOf(OWN)?.advice).to.contain('After the repair, run');
   });
 
-  it('stalls no other maintenance', () => expect(waitOf({ history: [{ id: 'm2' }] })).to.equal(undefined));
+  it("stalls a later maintenance that includes the guest's node, such as the next night's", () =>
+    expect(waitOf({ nodes: [{ name: 'pve1', state: 'Pending' }] })?.reason).to.equal('GuestHarmed'));
+
+  it('stalls no other maintenance, such as a reboot of its target', () =>
+    expect(waitOf({ history: [{ id: 'm2' }], nodes: [{ name: 'pve2', state: 'Pending' }] })).to.equal(
+      undefined,
+    ));
 
   it('holds up no return, unlike a guest that is down', () => {
     const status = { ...OWN, nodes: [{ name: 'pve2', state: 'Returning' }] };

@@ -166,6 +166,7 @@ describe('a node that has failed to start a container', () => {
       }).cluster.nodes[0]?.noGuestsReason;
     expect(reasonAt(86_460)).to.contain('did not start there');
     expect(reasonAt(86_461)).to.equal(undefined);
+    expect(reasonAt(86_461, { state: 'Stopped', node: 'pve2' })).to.contain('was harmed there');
     expect(reasonAt(87_300, { startTime: timeAt(900) })).to.contain('did not start there');
   });
 
