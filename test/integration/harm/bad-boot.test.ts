@@ -105,6 +105,9 @@ describe("a rolling reboot whose first node cannot start HA's guests", () => {
     );
     site.control.actAsUser(110, 'reboot');
     await site.pass(30);
+    expect(site.condition('Stalled')).to.include({ reason: 'GuestHarmed' });
+    site.accept();
+    await site.pass(5);
     expect(site.condition('Stalled')).to.include({ reason: 'NodeDegraded' });
     expect(site.rebooted()).to.deep.equal(['pve1']);
   });
