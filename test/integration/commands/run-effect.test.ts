@@ -106,7 +106,7 @@ describe('cslb history', () => {
     for (const node of ['pve2', 'pve3']) site.simulator.control.failStarts(node);
     await site.cron();
     expect((await site.run(['history'])).stdout.replaceAll(/\s+/g, ' '))
-      .to.include('1 failed. The downtime of 1 migration is unknown.')
+      .to.include('(1 failed). The downtime of 1 migration is unknown.')
       .and.not.include('0ms');
     expect((await json(site, 'history')).clusters[0].totals.unknownDowntimes).to.equal(1);
   });
