@@ -17,7 +17,7 @@ export const BLOCK_REASONS = {
   BusyWithTask: 'It has a running task, or a backup is running or due on its node.',
   CoolingDown: 'It has recently started, migrated or failed to migrate, and waits for its cooldown.',
   Settling: 'It has just migrated or started, so its statistics are stale.',
-  KubernetesNode: 'It is a Kubernetes Node, and a Node of its cluster is cordoned or not Ready.',
+  KubernetesNode: 'It is part of a Kubernetes cluster in which a Node is cordoned or not Ready.',
   NodeUnavailable: 'Its node is offline or in maintenance, or could not be read.',
   RefusedByProxmox: "Proxmox's own check refuses to migrate it.",
   NotExamined: 'Its configuration has not been checked yet, or could not be read.',
@@ -29,26 +29,26 @@ export const BLOCK_REASONS = {
   HaState: 'HA is starting, stopping or moving it, or reports an error for it.',
   MovesWithOthers: 'An HA affinity rule ties it to other guests, which cannot all move with it.',
   OthersFollow:
-    'An HA rule keeps another guest away from it, and HA would move that guest onto its node if it left.',
+    'If it left, an HA rule would make HA move another guest into its place.',
   HaNodeAffinity: 'An HA rule or group forbids every target node, or would move it back.',
-  HaResourceAffinity: 'Every target node has a guest that an HA rule keeps it away from.',
+  HaResourceAffinity: 'An HA rule keeps it apart from other guests, and every target node has one of them.',
 
   // The rules of the policy
   KeptTogether: 'A required Affinity rule keeps it with other guests on its node.',
   PinnedElsewhere: 'A required Pin rule forbids every target node.',
   KeptApart: 'A required AntiAffinity rule forbids every target node.',
-  BreaksPreferredRule: 'Moving it would break a preferred placement rule.',
+  BreaksPreferredRule: 'Moving it would break a preferred rule, and the move is not urgent enough for that.',
   JoinsControlPlane: 'Moving it would put too many Kubernetes control-plane VMs on one node.',
   RuleUncertain:
-    'Its required rules depend on a guest that could not be read, which the condition `DataComplete` names.',
+    'One of its required rules cannot be checked, because another guest of that rule could not be read.',
   LessEven: 'Moving it would break a required Spread rule.',
-  InNoDomain: 'A required rule allows only nodes in `placement.domains`, and no target node is listed there.',
-  FurtherApart: 'A required Affinity rule ties it to other guests, and no target node has them.',
+  InNoDomain: 'A required rule works across failure domains, and no target node is listed in `placement.domains`.',
+  FurtherApart: 'A required Affinity rule keeps it with other guests, which run on none of the target nodes.',
 
   // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses passthrough devices of its node.',
   TiedToNode:
-    'It depends on its node, for example through a backup job, a snippet or Terraform. The standalone `cslb plan` names the dependency.',
+    'Something expects it on its present node, such as a backup job, a snippet or Terraform.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
   StorageDisabled: 'One of its disks, perhaps an unused one, is on a disabled or deleted storage.',
   FixedDisk: "It has a local disk that cannot be copied, such as a linked clone or another VMID's volume.",
@@ -61,16 +61,16 @@ export const BLOCK_REASONS = {
   TooFewCpus: 'It has more vCPUs than any target node has CPUs.',
   TooLittleMemory: 'It has more configured memory than any target node has.',
   HardwareMissing: 'No target node is known to have the pinned CPUs, NUMA nodes or hugepages that it needs.',
-  NetworkMissing: 'Every target node lacks a bridge, VNet, VLAN or MTU that it needs.',
+  NetworkMissing: 'No target node has the network that it needs (bridge, VNet, VLAN and MTU).',
   TargetNotAllowed: "Proxmox's own migration check rejects every target node.",
   TargetUnavailable:
-    'Every target node is closed to guests for now, for example after a boot or a failed migration.',
-  Overcommitted: 'Moving it would overcommit every target node (see `placement.overcommit`).',
-  NoRoom: 'No target node has enough free memory below `relieveAbove`.',
+    'The balancer sends no guests to any of its target nodes for now.',
+  Overcommitted: 'It would take every target node above the limit of `placement.overcommit`.',
+  NoRoom: 'Its memory would make every target node too full.',
   HardToMigrate:
     'An earlier migration did not converge, paused it for too long or may have harmed it, so balancing leaves it alone for 30 days.',
-  MovedBack: 'Another Proxmox user keeps undoing migrations, so only a drain moves this guest.',
-  LeftLately: 'It left the only suitable target less than a day ago, and guests do not return so soon.',
+  MovedBack: 'Another Proxmox user keeps moving guests back, so balancing leaves it alone for seven days.',
+  LeftLately: 'It could only go back to a node that it left less than 24 hours ago.',
   StorageFull: 'No target node has space for its local disks.',
   NoGain: 'Moving it would not improve the balance.',
 } as const;
