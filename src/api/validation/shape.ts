@@ -1,5 +1,6 @@
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { getOrCreate, indexBy } from '../../lib/collections.ts';
+import { capitalize } from '../../lib/text/sentence.ts';
 import { describeAllowed, describeValue } from './allowed.ts';
 import { type FieldProblem, formatPath, type StructuralSchema } from './structural-schema.ts';
 
@@ -89,9 +90,14 @@ function adviseOnField(name: string, { properties = {} }: StructuralSchema): str
   const parents = fields.filter((field) =>
     start ? field === start : Object.hasOwn(properties[field]?.properties ?? {}, name),
   );
-  return parents.length === 1
-    ? `write \`${child}\` on its own, indented line below \`${parents[0]}:\``
-    : `the known fields are ${fields.join(', ')}`;
+  if (parents.length === 1) return `write \`${child}\` on its own, indented line below \`${parents[0]}:\``;
+  // A user may know only the last word of a field's name, such as `cooldown` of `guestCooldown`.
+  const [meant, ...others] = fields.flatMap((field) =>
+    Object.keys(properties[field]?.properties ?? {})
+      .filter((key) => key.endsWith(capitalize(name)))
+      .map((key) => `did you mean \`${key}\` below \`${field}:\`?`),
+  );
+  return meant && others.length === 0 ? meant : `the known fields are ${fields.join(', ')}`;
 }
 
 function schemaAt(

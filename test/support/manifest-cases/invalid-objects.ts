@@ -19,6 +19,12 @@ export const INVALID_OBJECTS: readonly ManifestCase[] = [
     kubectlSays: 'unknown field "spec.localDisks"',
   },
   {
+    title: "the last word of a deeper field's name",
+    manifest: policyManifest({ cooldown: '1h' }),
+    refusedWith: 'spec.cooldown is not a known field; did you mean `guestCooldown` below `stabilization:`?',
+    kubectlSays: 'unknown field "spec.cooldown"',
+  },
+  {
     title: 'an unknown field deep down',
     manifest: policyManifest({ migration: { concurrency: { node: 1 } } }),
     refusedWith: `spec.migration.concurrency.node ${KNOWN} total, perNode`,

@@ -151,7 +151,7 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
       placement: { rules: [{ ...PIN, nodes: ['pve1', 'pve2'] }], drainNodes: ['pve3', 'pve2', 'pve1'] },
     }),
     refusedWith:
-      'spec.placement must not pin guests only to nodes in `drainNodes`; give the Pin rule a node that is not drained',
+      'spec.placement must not have a Pin rule whose nodes are all in `drainNodes`; give that rule a node that is not drained',
   },
   {
     title: 'more rules than there is room for',

@@ -577,8 +577,8 @@ spec:
                         && (!has(rule.enforcement) || rule.enforcement == 'Required')
                         && has(rule.nodes) && size(rule.nodes) > 0 && rule.nodes.all(node, node in self.drainNodes))
                       message: >-
-                        must not pin guests only to nodes in `drainNodes`; give the Pin rule a node that is not drained, such as
-                        nodes: [pve2, pve3] beside drainNodes: [pve3]
+                        must not have a Pin rule whose nodes are all in `drainNodes`; give that rule a node that is not
+                        drained, such as nodes: [pve2]
                     - rule: >-
                         !has(self.rules) || !self.rules.exists(one, one.type == 'Affinity' && has(one.guests) && has(one.guests.vmids)
                         && (!has(one.enforcement) || one.enforcement == 'Required')
