@@ -59,12 +59,17 @@ export function createPolicyAnnouncer(
         const vmids = movedGuests(each).map(({ vmid }) => vmid);
         return `${vmids.length === 1 ? 'guest' : 'guests'} ${vmids.join('+')} (${each.source} → ${each.target})`;
       });
-      const text = `Plan ${planId} migrates ${abbreviateList(migrations, 10)}. Imbalance: ${describeImbalanceChange(plan)}. ${memoryOutlookOf(plan)}`;
+      // A drain may leave only one node, which has no imbalance.
+      const aim =
+        plan.imbalance.value === undefined
+          ? plan.migrations[0]?.purpose
+          : `Imbalance: ${describeImbalanceChange(plan)}.`;
+      const text = `Plan ${planId} migrates ${abbreviateList(migrations, 10)}.`;
       emit(
         'Normal',
         'Planned',
         'Plan',
-        present([text, describeForecast(plan), describeEstimate(plan)]).join(' '),
+        present([text, aim, memoryOutlookOf(plan), describeForecast(plan), describeEstimate(plan)]).join(' '),
       );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);
@@ -85,12 +90,12 @@ export function createPolicyAnnouncer(
       if (warning !== undefined) emit('Warning', 'LongDowntime', 'Migrate', warning);
     },
     notConverging(entry) {
-      const text = `${describeEntry(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and raises the allowed downtime until the migration can finish. The operator lets it run.`;
+      const text = `The migration of ${describeEntry(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and raises the allowed downtime until the migration can finish. The operator lets it run.`;
       emit('Warning', 'MigrationNotConverging', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration does not converge');
     },
     overdue(entry) {
-      const text = `${describeEntry(entry)} takes longer than spec.migration.timeout. The operator does not abort it, so check its task (${entry.upid ?? 'not known yet'}).`;
+      const text = `The migration of ${describeEntry(entry)} takes longer than spec.migration.timeout. The operator does not abort it, so check its task in Proxmox. Task: ${entry.upid ? `\`${entry.upid}\`` : 'not known yet'}.`;
       emit('Warning', 'MigrationOverdue', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration is overdue');
     },
@@ -104,7 +109,7 @@ export function createPolicyAnnouncer(
       logger.warn({ warning }, 'Migrating a guest despite a tie to its node');
     },
     dropped(count, why, isFault) {
-      const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
+      const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} cancelled: ${why}`;
       emit(isFault ? 'Warning' : 'Normal', 'MigrationsDropped', 'Plan', text);
       logger[isFault ? 'warn' : 'info']({ count, why }, 'Dropped planned migrations');
     },
@@ -146,5 +151,5 @@ export function describeEnd({ message, downtime }: MigrationEnd): string {
 /** Returns a warning if the migration paused a VM for too long, and undefined otherwise. */
 export function describeLongDowntime(entry: MigrationEntry, { downtime }: MigrationEnd): string | undefined {
   if (!downtime || !isLongDowntime(downtime)) return undefined;
-  return `${describeEntry(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. Balancing leaves it alone for the next ${HARD_TO_MIGRATE_DAYS} days.`;
+  return `The migration of ${describeEntry(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. Balancing leaves it alone for the next ${HARD_TO_MIGRATE_DAYS} days.`;
 }

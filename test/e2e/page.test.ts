@@ -226,7 +226,7 @@ describe('the web UI, in a real browser,', () => {
         .and.not.match(/can move|\dT\d/);
       expect(await page.locator('section[aria-labelledby=why]').textContent()).to.include('guests can move');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
-      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 is busier.*Load score/);
+      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 is busier.*load score/);
       expect(await accessibilityViolations(page)).to.deep.equal([]);
 
       await page.getByRole('button', { name: 'Approve the plan' }).press('Enter');

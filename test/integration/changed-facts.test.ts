@@ -108,7 +108,7 @@ describe('what the views say after things have changed', () => {
       await site.pass(3);
       site.proxmox.control.setNodeOnline('pve2');
       await site.pass(2);
-      const [, time = ''] = /pve2 may receive guests from (\S+)\./.exec(site.ready() ?? '') ?? [];
+      const [, time = ''] = /That wait ends by itself at (\S+)\./.exec(site.ready() ?? '') ?? [];
       expect((Date.parse(time) - site.clock.now()) / 60_000, site.ready()).to.be.within(2, 5);
       await site.pass(1);
     }

@@ -197,7 +197,7 @@ const CASES: Readonly<Record<string, Case>> = {
       {},
       { spec: { tolerance: '5%', stabilization: { minimumGain: '90%' } } },
     ),
-    says: /gains less than stabilization\.minimumGain.* lower minimumGain/,
+    says: /gains [\d.]+ points, less than stabilization\.minimumGain.* lower minimumGain/,
     follow: withSpec({ tolerance: '5%' }),
   },
   'a dominant VM rather than a rule on a quiet node': {
@@ -248,7 +248,7 @@ describe('the cause that a stuck cluster is told', () => {
     );
 
     expect(await messageOf(site)).to.match(
-      /\. Add memory to pve2.* To repair that, use the strategy Optimize/,
+      /\. Add memory to pve2.* The strategy Cslb does not correct that, so switch to Optimize/,
     );
   });
 
@@ -372,7 +372,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /To repair that, use the strategy Optimize\. Besides the strategy, there is another obstacle\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
+      /The strategy Cslb does not correct that, so switch to Optimize\. Optimize alone would not be enough\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });

@@ -229,7 +229,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
     const message = await messageOf(site);
 
     expect(message).to.include(
-      'To accept the imbalance, raise the tolerance above it. Otherwise, add memory',
+      'To accept the imbalance, raise the tolerance above the present imbalance. Otherwise, add memory',
     );
     expect((await balance(followRemedy(site, message).site)).kind).to.equal('Accepted');
   });

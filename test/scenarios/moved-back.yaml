@@ -9,6 +9,8 @@ steps:
   - run: 12m
   - task: {type: qmigrate, vmid: 101, node: pve3, user: terraform@pve, duration: 1s}
   - moveGuest: {vmid: 101, target: pve1}
+  # The hold is named as the cause even while the guest is in its cooldown.
+  - wait: {within: 10m, blocked: {CoolingDown: 1}, message: 'cannot leave pve1: terraform@pve keeps moving guests back'}
   - wait: {within: 10m, blocked: {MovedBack: 1}}
   - run: 10m
 expect:

@@ -2,7 +2,7 @@ title: A guest stays where every target would then be configured with more memor
 proxmox:
   guests: {"102": {memory: 8Gi}, "201": {memory: 32Gi}, "301": {memory: 32Gi}, "401": {memory: 32Gi}}
 steps:
-  - wait: {within: 1m, conditions: {Ready: True StrategyExhausted}, message: configured, blocked: {Overcommitted: 3}}
+  - wait: {within: 1m, conditions: {Ready: True StrategyExhausted}, message: would overcommit the memory, blocked: {Overcommitted: 3}}
   - policy: {lab: {placement: {overcommit: {memory: 150%}}}}
   - wait: {within: 5m, conditions: {Balanced: True Balanced}}
 expect:

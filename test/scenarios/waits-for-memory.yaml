@@ -12,7 +12,7 @@ policies: {lab: {placement: {overcommit: {memory: 101%}}, strategy: Optimize, to
 steps:
   - wait: {within: 2m, conditions: {Balanced: True Balanced}}
   - policy: {lab: {relieveAbove: {memoryPressure: 10%}}}
-  - wait: {within: 1m, plan: [101 pve1 pve2], message: 'pve1 has a memory pressure stall of 17\.5% \(memoryPressure limit: 10\.0%\)'}
+  - wait: {within: 1m, plan: [101 pve1 pve2], message: 'pve1 has a memory pressure stall of 17\.5% \(limit: 10\.0%, set by relieveAbove\.memoryPressure\)'}
   - wait: {within: 10m, conditions: {Balanced: True Balanced}}
   - run: 30m
 expect:

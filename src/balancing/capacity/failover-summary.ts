@@ -33,6 +33,8 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
   return present([
     `The cluster survives the loss of ${describeLosses(verdicts.map(({ loss }) => loss))}.`,
     `Of ${countOutcomes(verdicts)}.`,
+    verdicts.some(({ restarts }) => restarts.some(({ by }) => by === 'Admin')) &&
+      'Only HA guests restart by themselves.',
     offlineGuests > 0 && `This leaves out ${countOf(offlineGuests, 'guest')} on offline nodes.`,
     prepared &&
       `If ${describeLoss(prepared.loss)}, first migrate ${abbreviateList(prepared.migrations.map(describeMigration), 3)}.`,
@@ -72,9 +74,12 @@ function describeOutcome(verdict: LossVerdict): string {
 
 /** Describes a problem and its remedy, with an optional sentence between them. */
 export function describeProblem(loss: Loss, problem: FailoverProblem, between?: string | false): string {
-  const { answer, remedy } = problem;
+  const { answer, cause, remedy } = problem;
+  const doubt =
+    cause === 'Search' &&
+    'The check has found no room, but cannot rule it out. To be safe, free or add memory on the other nodes.';
   const advice = remedy && `To ${answer === 'No' ? 'fix it' : 'be sure'}, ${remedy}.`;
-  return present([describeEffect(loss, problem), between, advice]).join(' ');
+  return present([describeEffect(loss, problem), between, advice ?? doubt]).join(' ');
 }
 
 export function describeEffect(loss: Loss, { message }: FailoverProblem): string {
@@ -120,7 +125,7 @@ function countOutcomes(verdicts: readonly LossVerdict[]): string {
   const isExplained = verdicts.every(({ waiting, problems }) => waiting.length === 0 && problems.length < 2);
   const fates = present([
     HA.length > 0 && `HA would restart ${HA.length}`,
-    Admin.length > 0 && `${Admin.length} would need a manual start on another node`,
+    Admin.length > 0 && `${Admin.length} would have room on another node, but need a manual start`,
     down > 0 && `${down} ${isUncertain ? 'might' : 'would'} stay down${isExplained ? '' : ` (${why})`}`,
   ]);
   return `${countOf(outcomes.size, 'guest')}, ${fates.join(', and ') || 'none is affected'}`;

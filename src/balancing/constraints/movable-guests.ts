@@ -58,7 +58,7 @@ export function leavesForDrain({ vmid, node }: Pick<Guest, 'vmid' | 'node'>, ind
  * move such a guest along with it. A guest on a drained node is not blocked, nor one that is away from the node
  * that it is tied to.
  */
-function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+export function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const movedGuests = [guest, ...companionsOf(guest, index)];
   const movedBack = movedGuests.find((each) => each.movedBack)?.movedBack;
   const hardUntil = movedGuests.find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;

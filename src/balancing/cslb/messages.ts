@@ -23,7 +23,7 @@ export function explainMove(
     const whichGuest = hasCopies ? 'guest with the shortest disk copy' : 'lightest guest';
     return {
       purpose: `${from} is nearly out of memory.`,
-      evidence: `That node uses ${formatPercent(fullNode.usedShare)} of its memory.`,
+      evidence: `${from} uses ${formatPercent(fullNode.usedShare)} of its memory.`,
       reason: `${describeFullNodes([fullNode])}; this is its ${whichGuest} that is worth moving and fits, and ${to} the emptiest node that takes it`,
     };
   }
@@ -33,7 +33,7 @@ export function explainMove(
     const lack = `no ${resources.join(' and no ')} left`;
     return {
       purpose: `${from} is overloaded.`,
-      evidence: `That node has ${lack}.`,
+      evidence: `${from} has ${lack}.`,
       reason: `${from} is overloaded (${lack}); ${gainPhrase}`,
     };
   }
@@ -46,7 +46,7 @@ export function explainMove(
     kind === 'Original' ? originalReason : `above the mean of ${Math.round(imbalance.mean)}; ${gainPhrase}`;
   return {
     purpose: `${from} is busier than ${source.weight > imbalance.mean ? 'the rest' : to}.`,
-    evidence: `Load score: ${source.weight} on ${from}, ${target.weight} on ${to}.`,
+    evidence: `${from}'s load score is ${(source.weight / target.weight).toFixed(1)} times ${to}'s.`,
     reason: `${from} has a load score of ${source.weight}, ${choiceReason}`,
   };
 }

@@ -28,7 +28,7 @@ function findDomainProblems(
   const left = rules.some(({ acrossDomains }) => acrossDomains)
     ? names.filter((node) => domainsOf(node).length === 0 && !isExcludedNode(node, exclusions))
     : [];
-  const reason = `has no entry for ${abbreviateList(left)}, so rules with \`across: Domains\` cannot move guests there`;
+  const reason = `do not include ${abbreviateList(left)}, so rules with \`across: Domains\` cannot move guests there; add each node to a domain`;
   return [
     ...domains.flatMap(({ name, nodes }) =>
       listProblem(`domain '${name}'`, 'has nodes that the cluster does not have', missingNodes(nodes, names)),

@@ -24,7 +24,7 @@ export function findViolations(
     const members = rule.vmids.flatMap((vmid) => known.get(vmid) ?? []);
     const offenders = RULE_TYPES[rule.type].findOffenders(rule, members);
     if (offenders.length === 0) return [];
-    return { subject: `rule '${rule.name}'`, reason: `is broken (${describePlaces(offenders)})` };
+    return { subject: `rule '${rule.name}'`, reason: `is violated by ${describePlaces(offenders)}` };
   });
   const left = placed.filter(({ node }) => isDrained(node, placement));
   if (left.length === 0) return broken;

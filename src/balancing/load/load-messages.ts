@@ -6,11 +6,13 @@ import { overloadedNodes } from '../model/urgency.ts';
 export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', memory: 'memory' };
 
 /**
- * Describes full nodes: `pve1 uses 99.4% of its memory (relieveAbove limit: 90.0%)`, or `pve1 has a memory
- * pressure stall of 14.0% (memoryPressure limit: 10.0%)`.
+ * Describes full nodes, and names each limit once: `pve1 uses 99.4% of its memory, pve2 uses 95.0% of its memory (limit:
+ * 90.0%, set by relieveAbove.memory)`.
  */
 export function describeFullNodes(nodes: readonly FullNode[]): string {
-  return abbreviateList(nodes.map(describeFullNode));
+  return [...Map.groupBy(nodes, describeLimit)]
+    .map(([limit, group]) => `${abbreviateList(group.map(describeUse))}${limit}`)
+    .join(', ');
 }
 
 /** Names a plan's full nodes, or the overloaded nodes that unbalance a cluster within its tolerance. */
@@ -22,14 +24,17 @@ export function describeShortage(plan: Plan): string | undefined {
   return `${abbreviateList(names)} ${names.length === 1 ? 'is' : 'are'} overloaded`;
 }
 
-function describeFullNode(node: FullNode): string {
-  const { name, resource, usedShare, relieveAbove, pressure, isContended } = node;
-  if (pressure !== undefined) {
-    return `${name} ${describePressure(resource, pressure.share)} (${resource}Pressure limit: ${formatPercent(pressure.limit)})`;
-  }
+function describeUse({ name, resource, usedShare, pressure, isContended }: FullNode): string {
+  if (pressure !== undefined) return `${name} ${describePressure(resource, pressure.share)}`;
   const amount = `${formatPercent(usedShare)} of its ${RESOURCE_NAMES[resource]}`;
-  if (isContended) return `${name} used ${amount} in the last five minutes`;
-  return `${name} uses ${amount} (relieveAbove limit: ${formatPercent(relieveAbove)})`;
+  return isContended ? `${name} used ${amount} in the last five minutes` : `${name} uses ${amount}`;
+}
+
+/** Names the limit that a node exceeds, in parentheses after a space. A contended node exceeds none. */
+function describeLimit({ resource, relieveAbove, pressure, isContended }: FullNode): string {
+  if (isContended && pressure === undefined) return '';
+  const field = pressure === undefined ? resource : `${resource}Pressure`;
+  return ` (limit: ${formatPercent(pressure?.limit ?? relieveAbove)}, set by relieveAbove.${field})`;
 }
 
 /** Describes a node's pressure, as a phrase that follows the node's name. */

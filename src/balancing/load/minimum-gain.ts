@@ -34,5 +34,6 @@ export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumG
 
 /** Explains that the best plan gains too little. The message has no final period. */
 export function describeSlightGain(before: Imbalance, after: Imbalance, minimumGain: number): string {
-  return `The best plan would bring the imbalance from ${formatPercent(before.value)} to ${formatPercent(after.value)}, which gains less than stabilization.minimumGain (${formatPercent(minimumGain)})`;
+  const points = Math.max(0, (before.value ?? 0) - (after.value ?? 0)) * 100;
+  return `The best plan would bring the imbalance from ${formatPercent(before.value)} to ${formatPercent(after.value)}, which gains ${points.toFixed(1)} points, less than stabilization.minimumGain (${formatPercent(minimumGain)})`;
 }

@@ -43,7 +43,7 @@ export const PERMISSIONS = {
     field: 'migration.replicatedDisks: true',
     granted: { replicatedDisks: true },
     withheld: { replicatedDisks: false },
-    neededBecause: 'it has replicated disks on local storage',
+    neededBecause: 'its local disks are replicated, but migration.replicatedDisks is off',
     costPerMove: 'each move syncs the replica',
   },
   CopyLocalDisks: {

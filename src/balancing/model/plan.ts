@@ -201,7 +201,7 @@ export interface PlannedMigration {
 
 /** Returns the reason that a status stores. It is short, because `kubectl describe` prints up to 50 of them. */
 export function storedReason({ purpose, evidence, reason }: PlannedMigration): string {
-  return purpose === undefined || evidence === undefined ? reason : `${purpose} ${evidence}`;
+  return purpose === undefined || evidence === undefined ? reason : `${purpose} ${evidence}`.trimEnd();
 }
 
 /** Returns the final target of each migrated guest by VMID, including companions. */

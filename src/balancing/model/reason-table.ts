@@ -60,7 +60,7 @@ export const GUEST_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ until }: { until: string }) =>
-      `its migration did not converge, paused a VM for too long or may have harmed it, so it does not move for balance until ${until}`,
+      `an earlier migration went badly, so it does not move for balance until ${until}`,
   ),
   MovedBack: reason(
     'Passing',
@@ -118,7 +118,7 @@ export const GUEST_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ others }: { others: readonly number[] }) =>
-      `Proxmox HA would then move ${guestList(others)} to its node`,
+      `Proxmox HA would move ${guestList(others)} into its place once it has left`,
   ),
   /** Moving the guest would break a required rule that is currently satisfied. */
   KeptTogether: reason(
@@ -223,9 +223,7 @@ export const TARGET_REASONS = reasonTable({
     'Rules',
     ({ rule }: { rule: string }, target) => `rule '${rule}' of the policy does not allow ${target}`,
   ),
-  /**
-   * `domain` is the failure domain of the guest `partner`. It is absent if the rule separates guests by node.
-   */
+  /** `domain` is the failure domain of the guest `partner`. It is absent if the rule separates guests by node. */
   KeptApart: reason(
     'Lasting',
     'Rules',
@@ -244,13 +242,13 @@ export const TARGET_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ rule }: { rule: string }, target) =>
-      `rule '${rule}' of the policy is across domains, and ${target} is in none`,
+      `rule '${rule}' of the policy needs a node in placement.domains, and ${target} is not listed there`,
   ),
   FurtherApart: reason(
     'Lasting',
     'Rules',
     ({ rule }: { rule: string }, target) =>
-      `rule '${rule}' of the policy ties it to other guests, and those are not on ${target}`,
+      `rule '${rule}' of the policy keeps it together with other guests, which are not on ${target}`,
   ),
   BreaksPreferredRule: reason(
     'Lasting',
@@ -355,7 +353,8 @@ export const TARGET_REASONS = reasonTable({
       if (hidden)
         return `${target} has no room for the pages in ${describeHidingPlaces(hidden)} on top of its memory`;
       if (limit !== undefined) return `it would take ${target} above ${formatPercent(limit)} of its memory`;
-      return `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`;
+      if (isReserved) return `it would leave ${target} less free memory than placement.reserve asks for`;
+      return `${target} has no room for its memory`;
     },
   ),
   /**
@@ -368,7 +367,7 @@ export const TARGET_REASONS = reasonTable({
     ({ resource, ...holders }: { resource?: 'cpu' } & Claimants, target) =>
       holders.stoppedGuests
         ? describeCommittedMemory(target, holders)
-        : `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
+        : `it would overcommit the ${resource === 'cpu' ? 'CPUs' : 'memory'} of ${target} beyond the limit`,
   ),
   StorageFull: reason(
     'Capacity',
@@ -383,7 +382,7 @@ export const TARGET_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ until }: { until: string }, target) =>
-      `it left ${target} less than a day ago, and may return at ${until}`,
+      `it came from ${target} less than a day ago, and may not move back before ${until}`,
   ),
   /** The move would only shift the imbalance to another node, or would go to a node that is saturated. */
   NoGain: reason('Passing', 'Momentary', ({ isSaturated }: { isSaturated?: true }, target) =>

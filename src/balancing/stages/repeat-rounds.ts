@@ -127,15 +127,15 @@ function settingsAfter(
   };
 }
 
-const LATER_STEP = 'this step of the plan';
-const BY_ESTIMATE = `${LATER_STEP} (estimated)`;
+const LATER_STEP = 'after earlier moves,';
+const BY_ESTIMATE = `${LATER_STEP} it is likely that`;
 
 /** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */
 function asLaterRound(round: Plan, premise: string): Plan {
   const migrations = round.migrations.map((migration) => ({
     ...migration,
-    ...(migration.purpose && { purpose: `At ${premise}, ${migration.purpose}` }),
-    reason: `at ${premise}, ${migration.reason}`,
+    ...(migration.purpose && { purpose: `Even ${premise} ${migration.purpose}` }),
+    reason: `even ${premise} ${migration.reason}`,
   }));
   return { ...round, migrations };
 }

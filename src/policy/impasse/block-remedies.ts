@@ -7,7 +7,8 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   Excluded: 'To allow the move, remove that exclusion.',
   NodeExcluded: 'Remove the node from the exclusions.',
   ContainerNeedsRestart: 'Set `migration.containers: Restart`.',
-  LocalDisk: 'Set `migration.localDisks` or `replicatedDisks`, or use shared storage.',
+  LocalDisk:
+    'Set `migration.localDisks: true`, or use shared storage. For replicated disks, `migration.replicatedDisks: true` is enough.',
   Template: 'A template causes no load, so leave it there.',
   NotRunning: 'Resume the guest.',
   Locked: 'Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`.',
@@ -21,29 +22,30 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   NotExamined: "If that lasts, check the node and the token's privileges.",
   HaHeld: 'Check `ha-manager status`.',
   HaRebalancing: "Turn off `ha-auto-rebalance` in the datacenter's options, or leave the balancing to HA.",
-  HaUnclear: "Check HA's status and rules.",
+  HaUnclear: 'If that lasts, check `ha-manager status` and the HA rules.',
   HaState: 'Check `ha-manager status`.',
   MovesWithOthers:
-    'Change the HA rule, or use the strategy Optimize, which moves such guests together if each of them can move.',
-  OthersFollow: 'Change the HA rule that keeps them apart, or the node affinity of the other guest.',
+    'Change the HA rule. Or use the strategy Optimize: unlike Cslb, it moves such a group as a whole, unless a guest of the group is blocked.',
+  OthersFollow:
+    'Change the HA rule that keeps the two guests apart, or the node affinity of the other guest.',
   HaNodeAffinity: 'Change the HA rule.',
   HaResourceAffinity: 'Change the HA rule.',
-  KeptTogether: 'Make the rule `Preferred`.',
+  KeptTogether: 'To allow the move, give the rule `enforcement: Preferred`.',
   PinnedElsewhere: 'Add nodes to the rule.',
-  KeptApart: 'Make the rule `Preferred`.',
-  RuleUncertain: 'Check the unreadable guest and its node.',
+  KeptApart: 'To allow the move, give the rule `enforcement: Preferred`.',
+  RuleUncertain: 'Check that other guest and its node in Proxmox.',
   LessEven: "Raise the rule's `maxSkew`.",
   InNoDomain: 'Add the missing nodes to `placement.domains`.',
-  FurtherApart: 'Make the rule `Preferred`.',
-  BreaksPreferredRule: 'Change or remove that rule.',
+  FurtherApart: 'To allow the move, give the rule `enforcement: Preferred`.',
+  BreaksPreferredRule: 'To allow the move, change or remove that rule.',
   JoinsControlPlane:
-    'Add a node, or stop guests to lower the load. If no node is short of CPU or memory, you can raise the tolerance to accept the imbalance.',
+    'Add a node for it, or relieve its node by stopping other guests. If no node is short of CPU or memory, you can instead raise the tolerance.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
-  TiedToNode: 'Remove that dependency, or allow the move with `migration.ignoreTies`.',
+  TiedToNode: 'Remove that dependency, or allow the move by listing its kind in `migration.ignoreTies`.',
   LocalImage: 'Remove that volume if the guest can do without it, or use shared storage.',
   StorageDisabled:
-    'Enable the storage, or remove the disk from the guest. If the storage is gone for good, delete the storage before you remove the disk.',
+    'Enable the storage, or remove the disk from the guest. If the storage is disabled and gone for good, first remove it under Datacenter > Storage.',
   FixedDisk: 'Move the disk to shared storage.',
   LocalSnapshot: 'Delete the snapshot, or use shared storage.',
   StorageUnavailable: 'Enable the storage on more nodes, or use shared storage.',
@@ -55,17 +57,18 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   TooLittleMemory: 'Reduce its memory.',
   HardwareMissing:
     'Remove that requirement from the VM. If it needs 1 GiB hugepages and other nodes have them, name those nodes in a Pin rule.',
-  NetworkMissing: 'Configure the nodes alike.',
+  NetworkMissing: 'Add what is missing to the network of the other nodes.',
   TargetNotAllowed: "Proxmox's migration dialog shows what to change.",
   TargetUnavailable: 'Wait, or bring another node into service.',
   Overcommitted: 'Shrink guests, or raise `placement.overcommit`.',
-  NoRoom: 'Add memory, or stop guests.',
-  HardToMigrate: 'Wait, or fix the cause and clear `status.hardToMigrate`.',
+  NoRoom: 'Add memory to a target node, or stop guests there.',
+  HardToMigrate:
+    'The migration history shows what happened. To skip the wait, fix the cause and clear `status.hardToMigrate` (kubectl needs `--subresource status`).',
   MovedBack:
-    "Stop that user's tool from moving guests back. The wait ends after seven days, or when you clear `status.movedBack`.",
-  LeftLately: 'Wait until that day has passed.',
+    "Stop that user's tool from moving guests back. Then wait, or clear the policy's `status.movedBack` (kubectl needs `--subresource status`).",
+  LeftLately: 'That wait ends by itself.',
   StorageFull: "Free space on a target's storage.",
-  NoGain: 'If no guest helps, you can raise the tolerance.',
+  NoGain: 'If that holds for every guest, you can accept the imbalance by raising the tolerance.',
 };
 
 const BIND_MOUNT_REMEDY =

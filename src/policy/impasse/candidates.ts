@@ -72,13 +72,13 @@ function awaitTargets({ cluster, settings }: StuckPlan, now: number): CandidateR
     explain({ source, target }) {
       const node = unavailableNodes.find(({ name }) => name === target);
       if (node === undefined) return undefined;
-      const cause = `Guests could leave ${source}, but ${target} ${whyNotATarget(node, settings)}.`;
+      const cause = `Guests could move from ${source} to ${target}, but ${target} ${whyNotATarget(node, settings)}.`;
       const leftMs = (TARGET_UPTIME_SECONDS - node.uptimeSeconds) * 1_000;
       if (leftMs <= 0)
         return { cause, remedy: `The first plan after that may use ${target} again.`, awaitedTarget: target };
       // Uptimes are seconds old, and a whole minute keeps the message the same from one plan to the next.
       const time = Math.ceil((now + leftMs) / MINUTE_MS) * MINUTE_MS;
-      return { cause, remedy: `${target} may receive guests from ${formatTime(time)}.` };
+      return { cause, remedy: `That wait ends by itself at ${formatTime(time)}.` };
     },
   };
 }

@@ -143,7 +143,8 @@ export function canBeTolerated({ imbalance }: Plan): boolean {
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */
 function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | undefined): string | undefined {
   if (hasUrgentNeed(plan) || (optimize?.fullNodes.length ?? 0) > 0) return undefined;
-  if (canBeTolerated(plan)) return 'To accept the imbalance, raise the tolerance above it.';
+  if (canBeTolerated(plan))
+    return 'To accept the imbalance, raise the tolerance above the present imbalance.';
   if (optimize?.imbalance.value === undefined || !canBeTolerated(optimize)) return undefined;
   const percent = Math.floor(optimize.imbalance.value * 100) + 1;
   const tolerance = optimize.result.kind === 'Balanced' ? '' : `, with a tolerance of ${percent}%`;

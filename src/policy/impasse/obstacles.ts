@@ -1,7 +1,11 @@
 import { lastingBlock, visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { shareOfMemory } from '../../balancing/constraints/headroom.ts';
 import { mobilityOf } from '../../balancing/constraints/mobility.ts';
-import { partitionGuests, skippedGuest } from '../../balancing/constraints/movable-guests.ts';
+import {
+  lastResortBlock,
+  partitionGuests,
+  skippedGuest,
+} from '../../balancing/constraints/movable-guests.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { ownTargetBlock } from '../../balancing/constraints/target-block.ts';
 import { comparedLoad } from '../../balancing/load/load.ts';
@@ -103,10 +107,16 @@ export function findStaying(
     const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, laxIndex);
     if (misfit) return skippedGuest(guest, misfit.kind, describeTargetBlock(misfit, target));
     // A task is named instead of its lock, because nobody must remove the lock of a task that still runs.
-    const block = bond ?? knownBond(guest, index) ?? visibleTaskBlock(guest);
+    const block = bond ?? knownBond(guest, index) ?? movedBackBlock(guest, index) ?? visibleTaskBlock(guest);
     if (block) return skippedGuest(guest, block.kind, describeGuestBlock(block));
     return partitionGuests(index, undefined, [guest]).skipped;
   });
+}
+
+/** The hold on a guest that is moved back lasts for days, so a task or a cooldown must not hide it. */
+function movedBackBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  const block = lastResortBlock(guest, index);
+  return block?.kind === 'MovedBack' ? block : undefined;
 }
 
 /** Returns a migration's own guest, and then the other guests of its source that are not stopped. */

@@ -115,7 +115,8 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
         cause: 'A guest had a problem after its migration,',
         until: untilTime(
           activity.until,
-          (time) => `so balancing pauses until ${time} to check the other migrated guests.`,
+          (time) =>
+            `so balancing pauses to watch the other migrated guests. If they keep running, it goes on by itself at ${time}.`,
         ),
       };
     case 'CooldownsFull':
@@ -134,7 +135,7 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
     case 'OutsideWindow': {
       const { request, approved } = activity;
       const details = request
-        ? describeWait(explainActivity(request, terms))
+        ? `${describeWait(explainActivity(request, terms))} Once approved, it still waits for a window.`
         : approved && `Plan ${approved.planId} is approved, and runs then if it is ${approved.condition}.`;
       if (activity.closes === undefined) return { ...closedWindowWait(activity.opens), details };
       return {
@@ -197,8 +198,9 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
 /** @param endTime When the first guest that could help may migrate. */
 export function cooldownWait(endTime: number) {
   return {
-    cause: 'The guests that could help have just started, migrated, or failed to migrate.',
-    until: untilTime(endTime, (time) => `The first may migrate at ${time}.`),
+    cause:
+      'The guests whose move would improve the balance are in a cooldown, which follows each start and each attempt to migrate.',
+    until: untilTime(endTime, (time) => `The first cooldown ends at ${time}.`),
   };
 }
 

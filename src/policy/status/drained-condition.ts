@@ -7,7 +7,7 @@ import { isBoundByLists, isDrained } from '../../balancing/model/exclusions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { ascending, descending, indexBy } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Policy } from '../policy.ts';
 import { type Activity, waitDuring } from './activity.ts';
@@ -110,11 +110,12 @@ export function remainingGuests(
 
 function describeRemaining(guestsLeft: readonly RemainingGuest[]): string {
   const counts = [...Map.groupBy(guestsLeft, ({ node }) => node)].map(
-    ([node, { length }]) => `${length} on ${node}`,
+    ([node, { length }]) => `${node} still has ${countOf(length, 'guest')}`,
   );
-  return `Guests that remain: ${abbreviateList(counts)}.`;
+  return `${abbreviateList(counts)}.`;
 }
 
+const UNDER_WAY = 'The drain is under way.';
 const MAX_LISTED_REASONS = 3;
 // Each reason is truncated so that all fit into one message.
 const MAX_REASON_LENGTH = 200;
@@ -132,7 +133,7 @@ function describeBlockers(
   const advice =
     cluster.guests.some((guest) => !guest.template && isExcluded(guest)) &&
     'To let excluded guests leave, set spec.exclusions.duringMaintenance: Migrate.';
-  return present([waitNote, why, advice]).join(' ');
+  return present([waitNote, why, advice]).join(' ') || (plan.result.kind === 'Imbalanced' ? UNDER_WAY : '');
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { PlacementProblem, Plan, Violation } from '../../balancing/model/plan.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
-import { countOf } from '../../lib/text/listing.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 
 /** Messages about a policy's placement rules and drained nodes. */
@@ -97,18 +97,19 @@ export function fieldOf(kind: PlacementProblem['kind']): string {
 }
 
 /** Describes the required rules and drains that are not satisfied yet. Returns undefined if there are none. */
-export function describeUnmet(plan: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
-  const { unmet } = plan;
+export function describeUnmet(plan: Pick<Plan, 'unmet' | 'undrained' | 'violations'>): string | undefined {
+  const { unmet, undrained = 0 } = plan;
   if (unmet.before === 0) return describeViolations(plan);
-  const outlook = unmet.after === 0 ? 'resolves that' : `leaves ${unmet.after} unresolved`;
-  return `A drain or a required rule calls for ${countOf(unmet.before, 'guest')} to move, and the plan ${outlook}.`;
+  const causes = present([undrained > 0 && 'a drain', undrained < unmet.before && 'a required rule']);
+  const outlook = unmet.after === 0 ? 'takes care of that' : `leaves ${unmet.after} in the wrong place`;
+  return `${countOf(unmet.before, 'guest')} must move because of ${causes.join(' or ')}, and the plan ${outlook}.`;
 }
 
 /** Describes the rules and drains that the Cslb strategy leaves unmet. Returns undefined if there are none. */
 export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>): string | undefined {
   return violations.length === 0
     ? undefined
-    : `In spec.placement, ${listViolations(violations)}. To repair that, use the strategy Optimize.`;
+    : `In spec.placement, ${listViolations(violations)}. The strategy Cslb does not correct that, so switch to Optimize.`;
 }
 
 function listViolations(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {

@@ -20,10 +20,10 @@ import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activ
 import type { DataProblem } from './data-problem.ts';
 import { describeImpasse, undecidedWait } from './empty-plan.ts';
 import {
-  describeOtherWarnings,
   describeUnmatched,
   describeUnmet,
   describeViolations,
+  listOtherWarnings,
   ruleConflictIn,
 } from './placement-messages.ts';
 import { balancedStatus } from './plan-status.ts';
@@ -141,11 +141,12 @@ export function readyCondition(
     ? [wayOut, shortage && `${shortage}.`, shownUnmet(plan, omissions)]
     : [!isResultExplained && summarizeAfter(impasse, plan, omissions)];
   const showsWarnings = !omissions.includes('warnings');
+  const specWarnings = showsWarnings ? listOtherWarnings(plan, terms) : [];
   const text = [
     ...present([showsWarnings && possibleHarm, ...summary]),
     ...notes,
-    ...(showsWarnings ? [...clusterWarnings, ...describeOtherWarnings(plan, terms)] : []),
-    ...(unmatchedNote ? [`Warning: ${unmatchedNote}`] : []),
+    ...(showsWarnings ? clusterWarnings : []),
+    ...present([...specWarnings, unmatchedNote]).map((warning) => `Warning: ${warning}`),
   ].join(' ');
   if (activity.kind === 'Acting') {
     if (plan.result.kind === 'Undecided') return ready('Stabilizing', text);
@@ -235,18 +236,16 @@ export function migratingConditions(
         ` The migration of ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}, so Proxmox VE slows the VM down until it can finish.`,
     )
     .join('');
-  const overdueGuests = inFlight
-    .filter(({ state }) => state === 'Overdue')
-    .map((entry) => `${describeMovedGuest(entry)} (${entry.upid ?? 'task not found yet'})`);
+  const overdue = inFlight.filter(({ state }) => state === 'Overdue');
+  const tasks = overdue.map(({ upid }) => (upid ? `\`${upid}\`` : 'not found yet')).join(', ');
   const message = `${progress}.${warnings}${waitNote}`;
   const overdueWait: Wait | undefined =
-    overdueGuests.length === 0
+    overdue.length === 0
       ? undefined
       : {
           reason: 'MigrationsOverdue',
-          cause: `The migration of ${overdueGuests.join(', ')} takes longer than its timeout.${warnings}`,
-          advice:
-            'Check its task in Proxmox. The operator starts nothing new until that task ends. If its node is gone for good, delete the policy and create it again.',
+          cause: `The migration of ${overdue.map(describeMovedGuest).join(', ')} takes longer than its timeout.${warnings}`,
+          advice: `Check its task in Proxmox. The operator starts nothing new until that task ends. If its node is gone for good, delete the policy and create it again. Task: ${tasks}.`,
         };
   return [
     ...workingConditions('Migrating', message, conflict, overdueWait),
@@ -362,17 +361,19 @@ export function describePlanningTimeout({ cutShort, migrations, cpuSearch }: Pla
 function describeLoad(plan: Plan): string {
   const { imbalance, migrations, result, fullNodes, idleBelow } = plan;
   if (result.kind === 'Undecided') return describeWait(undecidedWait(result));
-  const outlook = migrations.length === 0 ? '' : `: ${countOf(migrations.length, 'migration')} planned`;
-  if (imbalance.value === undefined) {
+  const count = countOf(migrations.length, 'migration');
+  if (imbalance.value === undefined)
     return migrations.length === 0
-      ? 'Fewer than two nodes take part, so there is nothing to balance.'
-      : `${countOf(migrations.length, 'migration')} planned.`;
-  }
+      ? `Fewer than two nodes take part, so there is nothing to balance. Nodes that are offline${plan.undrained === undefined ? '' : ', in drainNodes'} or excluded do not count.`
+      : `${count} planned.`;
   const isWithin = meetsTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
   const shortage = describeShortage(plan);
   const full = shortage === undefined ? '' : `, ${isWithin ? 'but' : 'and'} ${shortage}`;
+  // A colon would make a load that is fine read as the reason for the plan.
+  const planned = isWithin && shortage === undefined ? `. The plan has ${count}` : `: ${count} planned`;
+  const outlook = migrations.length === 0 ? '' : planned;
   const newValue = migrations.length === 0 ? undefined : announcedImbalance(plan);
   const effect = (newValue ?? 0) > imbalance.value ? 'which will raise' : 'to bring';
   const prediction =

@@ -54,7 +54,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
 
       expect(events('MigrationsDropped')).to.have.length(1);
       expect(events('MigrationsDropped')[0]).to.include(
-        `${remaining} planned migrations are not started: plan ${id} was interrupted`,
+        `${remaining} planned migrations are cancelled: plan ${id} was interrupted`,
       );
     });
   }

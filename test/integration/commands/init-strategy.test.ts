@@ -27,7 +27,7 @@ describe('cslb init --strategy', () => {
     appendFileSync(join(files.folder, '.config/cslb/policy.yaml'), '  placement: {drainNodes: [pve1]}\n');
     const { stdout, stderr } = await runCslb(['plan'], { env: { HOME: files.folder } });
     expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).to.include(
-      'To repair that, use the strategy Optimize',
+      'The strategy Cslb does not correct that, so switch to Optimize',
     );
   });
 

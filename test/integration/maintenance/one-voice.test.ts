@@ -74,12 +74,12 @@ describe("the views of a policy's report beside later facts", function () {
       const site = await openSite({ mode: 'Automatic', exclusions: BINDING });
       for (const vmid of [101, 102]) site.proxmox.control.moveGuest(vmid, 'pve1');
       await site.until(() => site.status().activity === 'CoolingDown');
-      expect(site.view().why).to.include('The first may migrate at').and.not.include('Balancing:');
+      expect(site.view().why).to.include('The first cooldown ends at').and.not.include('Balancing:');
       await boot(site, 'pve2');
       site.addMaintenance(DRAIN);
       await site.pass(1);
       expect(site.view().why).to.match(
-        /^The drain of pve1 in soak is waiting\. Balancing: .*The first may migrate at/,
+        /^The drain of pve1 in soak is waiting\. Balancing: .*The first cooldown ends at/,
       );
       expect(await askPlugin(site, 'status')).to.include('is waiting. Balancing: ');
     });

@@ -76,7 +76,7 @@ describe('the preview of a reboot', function () {
     const { text } = await cslb(
       `reboot pve3 --return --restart-containers --yes --policy ${savePolicy(OWN_LIMIT)}`,
     );
-    const reason = 'the guests of pve3 would be configured with too much memory (see placement.overcommit).';
+    const reason = 'it would overcommit the memory of pve3 beyond the limit (see placement.overcommit).';
     expect(text)
       .to.include(`will probably not return after this reboot: ${reason}`)
       .and.include(`could not return in this turn: ${reason}`);

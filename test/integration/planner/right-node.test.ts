@@ -63,7 +63,7 @@ const CASES: readonly FieldCase[] = [
     check({ migrations, problems }) {
       expect(migrations).to.have.length(4);
       expect(problems.map(({ subject, reason }) => `${subject} ${reason}`).join()).to.match(
-        /^drainNodes asks for a drain that will fill b to 96.5% of its memory, c to 96.5% of its memory, above the relieveAbove limit; to make room, shut down guests \d+, \d+/,
+        /^drainNodes asks for a drain that will fill b to 96.5% of its memory, c to 96.5% of its memory, above the limit in spec.relieveAbove; to avoid that, shut down guests \d+, \d+/,
       );
     },
   },
@@ -88,7 +88,7 @@ const CASES: readonly FieldCase[] = [
     right: 'moves no guests that relieve a full node by a third of a point each, and says that it stays full',
     check({ migrations }, notes) {
       expect(migrations).to.deep.equal([]);
-      expect(notes).to.include('pve1 uses 98.0% of its CPU (relieveAbove limit: 95.0%)');
+      expect(notes).to.include('pve1 uses 98.0% of its CPU (limit: 95.0%, set by relieveAbove.cpu)');
     },
   },
   {

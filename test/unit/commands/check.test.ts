@@ -29,7 +29,7 @@ describe('cslb check', () => {
     expect([code, stderr]).to.deep.equal([3, '']);
     expect(stdout.split('\n\n').slice(0, 2)).to.deep.equal([
       'No: if a is lost, 2 guests have no place to restart: 112 vm-13 (7.5Gi), 115 vm-16 (7.5Gi). ' +
-        'Of 6 guests, 4 would need a manual start on another node, and 2 would stay down. ' +
+        'Of 6 guests, 4 would have room on another node, but need a manual start, and 2 would stay down. ' +
         'To fix it, free or add 6Gi on b and 6Gi on c. ' +
         'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
       `LOST  GUESTS  ANSWER  BY HA  BY HAND  DOWN

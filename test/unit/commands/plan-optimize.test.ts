@@ -106,7 +106,7 @@ describe('cslb plan', () => {
       expect(text).to.contain("In placement, rule 'gone' has nodes that are not in the cluster: pve99.");
       expect(text).to.contain("In placement, rule 'nobody' matches no guest of the cluster now: none-such.");
       expect(text).to.match(
-        /A drain or a required rule calls for \d+ guests? to move, and the plan (resolves that|leaves \d+ unresolved)\./,
+        /\d+ guests? must move because of a drain or a required rule, and the plan (takes care of that|leaves \d+ in the wrong place)\./,
       );
       expect(text).to.match(/ Not as required: spread .*; \d+ migrations would bring it to cpu/);
 

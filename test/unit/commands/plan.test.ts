@@ -29,11 +29,11 @@ pve03  Target    141  21.2%   37.8%       6
 
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
-qemu/101  vm-101  pve01 → pve02  903.1Mi  Forecast: At this step of the plan,
+qemu/101  vm-101  pve01 → pve02  903.1Mi  Forecast: Even after earlier moves,
                                           pve01 is busier than the rest.
-qemu/102  vm-102  pve01 → pve02     14Gi  Forecast: At this step of the plan,
+qemu/102  vm-102  pve01 → pve02     14Gi  Forecast: Even after earlier moves,
                                           pve01 is busier than the rest.
-qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: At this step of the plan,
+qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: Even after earlier moves,
                                           pve01 is busier than the rest.
 
 Strategy: Cslb. The fullest target, pve02, will use 42.0% of its memory.
@@ -74,7 +74,7 @@ Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
       'Not balanced: imbalance 1.6%, tolerance 0.5%; no suitable migration was found.',
     );
     expect(exhausted.slice(exhausted.lastIndexOf('', -3) + 1, -2).join(' ')).to.equal(
-      'The best plan would bring the imbalance from 1.6% to 1.2%, which gains less than ' +
+      'The best plan would bring the imbalance from 1.6% to 1.2%, which gains 0.4 points, less than ' +
         'stabilization.minimumGain (1.0%). Optimize would take the spread from 6 to 4 ' +
         'points with 5 migrations in its first run: ' +
         `set \`strategy: Optimize\` under \`spec\` in ${folder.path}/policy.yaml (preview it with --strategy Optimize).`,

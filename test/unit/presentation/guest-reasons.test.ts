@@ -77,7 +77,7 @@ describe('the explanation of why a guest stays', () => {
   }
 
   it('says once what keeps it from several nodes', () => {
-    const detail = "rule 'm' of the policy ties it to other guests, and those are not on this node";
+    const detail = "rule 'm' of the policy keeps it together with other guests, which are not on this node";
     const away = ['pve2', 'pve3', 'pve5'];
     const nodes = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => ({ name }));
     const { possible, obstacles } = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);

@@ -95,10 +95,10 @@ function describeRepair(
 ): string | undefined {
   const { problem } = before;
   const from = problem.nodes[source]?.name;
-  if (detour) return `a temporary move, to make room on ${from} for another guest`;
+  if (detour) return `makes room on ${from} for another guest, and is only a stopover for this one`;
   if (isMisplaced(before, unit)) {
     const rule = problem.forbiddenBy[unit];
-    return rule === undefined ? `${from} is being drained` : `${rule} does not allow it on ${from}`;
+    return rule === undefined ? `${from} is being drained` : `${rule} requires the guest to leave ${from}`;
   }
   const separation = brokenSeparation(before, unit);
   if (separation?.behavior.relation === 'Apart') {
@@ -169,7 +169,7 @@ function describePreparation({ nodes }: Problem, { source }: Migration, later: r
 
 /**
  * Describes how the migration changes one resource of its source: the one that it relieves, or else the one in which
- * the source exceeds the target the most.
+ * the source exceeds the target the most. Returns no text if the figure stays the same.
  */
 function describeMainEffect(
   before: Assignment,
@@ -185,8 +185,8 @@ function describeMainEffect(
   const [from, to] = [here[main] ?? 0, utilizationOf(after, source)[main] ?? 0].map((each) =>
     formatPercent(each),
   );
-  const change = from === to ? `unchanged at ${from}` : `${from} → ${to}`;
-  return `Expected ${RESOURCE_NAMES[resources[main]?.name ?? 'memory']} use of ${nodes[source]?.name}: ${change}.`;
+  if (from === to) return '';
+  return `Expected ${RESOURCE_NAMES[resources[main]?.name ?? 'memory']} use of ${nodes[source]?.name}: ${from} → ${to}.`;
 }
 
 function describeEffect(before: Assignment, after: Assignment, { source, target }: Migration): string {

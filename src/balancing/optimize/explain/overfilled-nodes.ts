@@ -52,7 +52,7 @@ export function overfillProblems(now: Assignment, end: Assignment): readonly Pla
     {
       subject: 'drainNodes',
       kind: filled.some(({ resource }) => resource === 'memory') ? 'Overfill' : 'Overload',
-      reason: `asks for a drain that will fill ${abbreviateList(nodes)}, above the relieveAbove limit; to make room, shut down ${guests.length === 1 ? 'guest' : 'guests'} ${abbreviateList(guests)}`,
+      reason: `asks for a drain that will fill ${abbreviateList(nodes)}, above the limit in spec.relieveAbove; to avoid that, shut down ${guests.length === 1 ? 'guest' : 'guests'} ${abbreviateList(guests)}`,
     },
   ];
 }

@@ -58,7 +58,7 @@ describe('the memory that guests are configured with', () => {
         name: `vm-${vmid}`,
         node: 'pve1',
         block: 'Overcommitted',
-        reason: 'the guests of pve2 would be configured with too much memory',
+        reason: 'it would overcommit the memory of pve2 beyond the limit',
       })),
     );
     expect(planned(1.1).migrations).to.have.length.above(0);

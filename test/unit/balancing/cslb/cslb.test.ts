@@ -76,7 +76,7 @@ describe('planCslb', () => {
       memoryBytes: gib(1),
       companions: [],
       purpose: 'pve1 is busier than the rest.',
-      evidence: 'Load score: 460 on pve1, 121 on pve2.',
+      evidence: "pve1's load score is 3.8 times pve2's.",
       reason:
         'pve1 has a load score of 460, 79 above the limit of mean 222 + deviation 160; ' +
         'this is its lightest guest worth moving, and pve2 (121) the lightest node with room',

@@ -116,7 +116,7 @@ describe('Cslb beside a full node', () => {
       vmid: 202,
       target: 'pve3',
       purpose: 'pve2 is nearly out of memory.',
-      evidence: 'That node uses 96.0% of its memory.',
+      evidence: 'pve2 uses 96.0% of its memory.',
     });
     expect(plan.nodes.map(({ role }) => role)).to.deep.equal(['Overloaded', 'Source', 'Target']);
     expect(plan.nodes[1]?.planned?.memoryUsedShare).to.be.closeTo(0.93, 1e-6);

@@ -158,7 +158,7 @@ describe('the problems of a placement', () => {
       'a node that is in no domain',
       { domains: ROOMS.slice(1), rules: [rule('Spread', [101, 102], { acrossDomains: true })] },
       [],
-      'NoGuests: domains has no entry for pve1, pve2, so rules with `across: Domains` cannot move guests there',
+      'NoGuests: domains do not include pve1, pve2, so rules with `across: Domains` cannot move guests there; add each node to a domain',
     ],
     [
       'guests together that are pinned to different nodes',

@@ -14,14 +14,14 @@ const ROOMS = [
 ];
 
 const CASES: readonly (readonly [Partial<Placement>, string?])[] = [
-  [{ rules: [rule('AntiAffinity', [1, 2, 3])] }, "rule 'antiaffinity' is broken (guests 1 on a, 2 on a)"],
+  [{ rules: [rule('AntiAffinity', [1, 2, 3])] }, "rule 'antiaffinity' is violated by guests 1 on a, 2 on a"],
   [
     { domains: ROOMS, rules: [rule('AntiAffinity', [1, 3], { acrossDomains: true })] },
-    "rule 'antiaffinity' is broken (guests 1 on a, 3 on b)",
+    "rule 'antiaffinity' is violated by guests 1 on a, 3 on b",
   ],
-  [{ rules: [rule('Affinity', [1, 3])] }, "rule 'affinity' is broken (guests 1 on a, 3 on b)"],
-  [{ rules: [rule('Spread', [1, 2, 3])] }, "rule 'spread' is broken (guests 1 on a, 2 on a)"],
-  [{ rules: [rule('Pin', [1, 3], { nodes: ['a'] })] }, "rule 'pin' is broken (guest 3 on b)"],
+  [{ rules: [rule('Affinity', [1, 3])] }, "rule 'affinity' is violated by guests 1 on a, 3 on b"],
+  [{ rules: [rule('Spread', [1, 2, 3])] }, "rule 'spread' is violated by guests 1 on a, 2 on a"],
+  [{ rules: [rule('Pin', [1, 3], { nodes: ['a'] })] }, "rule 'pin' is violated by guest 3 on b"],
   [{ drainNodes: ['b'] }, 'drainNodes has nodes that are not empty yet (guest 3 on b)'],
   [
     {

@@ -134,7 +134,7 @@ describe('the node for a new guest', () => {
     const app = choose(databases, { tags: ['app'] }, together);
     expect(app.best?.name).to.equal('pve1');
     expect(reasons(app).pve2).to.equal(
-      "possible, but rule 'app' of the policy ties it to other guests, and those are not on pve2",
+      "possible, but rule 'app' of the policy keeps it together with other guests, which are not on pve2",
     );
     expect(choose(databases, {}, apart).best?.name).to.equal('pve2');
   });

@@ -147,7 +147,7 @@ describe('planOptimize', () => {
     const plan = planOptimize(model, optimize({ minimumGain: 0.07 }));
     expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(whyExhausted(plan)).to.equal(
-      'The best plan would bring the imbalance from 14.0% to 8.0%, which gains less than stabilization.minimumGain (7.0%)',
+      'The best plan would bring the imbalance from 14.0% to 8.0%, which gains 6.0 points, less than stabilization.minimumGain (7.0%)',
     );
     const drained = planOptimize(model, optimize({ minimumGain: 0.07, placement: { drainNodes: ['pve2'] } }));
     expect(movesOf(drained)).to.deep.equal(['103 pve2 pve1']);

@@ -66,7 +66,9 @@ describe('Optimize, with rules', () => {
     const plan = planOptimize(loaded(THREE, guests), optimize({ weights: { cpu: 1, memory: 0 } }));
 
     expect(movesOf(plan)).to.deep.equal(['101 pve1 pve3', '102 pve2 pve1', '101 pve3 pve2']);
-    expect(reasonsOf(plan)[0]).to.equal('a temporary move, to make room on pve1 for another guest');
+    expect(reasonsOf(plan)[0]).to.equal(
+      'makes room on pve1 for another guest, and is only a stopover for this one',
+    );
     expect(plan.predicted.value).to.be.closeTo(2 / 32, 1e-9);
   });
 
@@ -119,7 +121,7 @@ describe('Optimize, with rules', () => {
 
     expect(movesOf(plan)).to.include('101 pve1 pve3');
     expect(plan.migrations.find(({ vmid }) => vmid === 101)?.reason).to.match(
-      /^rule 'licensed' does not allow it on pve1/,
+      /^rule 'licensed' requires the guest to leave pve1/,
     );
     expect(movesOf(plan)).to.not.include('102 pve2 pve1');
   });

@@ -128,7 +128,7 @@ describe('the reserve', () => {
 
     expect(plan.result.kind).to.equal('Exhausted');
     expect(plan.skipped.map(({ reason }) => reason)).to.include(
-      'pve2 has room for its memory only in its reserve (placement.reserve)',
+      'it would leave pve2 less free memory than placement.reserve asks for',
     );
   });
 });

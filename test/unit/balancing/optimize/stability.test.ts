@@ -77,7 +77,7 @@ describe('Optimize, with a guest that has left a node recently', () => {
     const stays = plan([back, fixed]);
     expect(stays).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(stays.skipped.map(({ block, reason }) => `${block}: ${reason}`)).to.include(
-      'LeftLately: it left pve2 less than a day ago, and may return at 2026-01-06T12:00:00Z',
+      'LeftLately: it came from pve2 less than a day ago, and may not move back before 2026-01-06T12:00:00Z',
     );
     expect(movesOf(plan([{ ...back, ...havingLeft() }, fixed]))).to.deep.equal(['101 pve1 pve2']);
     const three = plan([back, fixed], {}, ['pve1', 'pve2', 'pve3']);

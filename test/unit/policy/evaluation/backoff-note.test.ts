@@ -57,7 +57,7 @@ describe('Ready after failed migrations', () => {
   it("has no target's deadline beside that of the guests", () => {
     const { ready } = afterFailures({ activity: { kind: 'CoolingDown', until }, before: RESTING });
     expect(ready)
-      .to.include(`The first may migrate at ${formatTime(until)}. ${RETRY}`)
+      .to.include(`The first cooldown ends at ${formatTime(until)}. ${RETRY}`)
       .and.not.include(NO_GUESTS);
   });
 
@@ -86,7 +86,7 @@ describe('Ready after failed migrations', () => {
     const unmet = { ...EXHAUSTED.plan.unmet, before: 1, after: 1 };
     const { ready } = afterFailures({ activity: PAUSED, plan: { fullNodes, unmet } });
     expect(ready).to.equal(
-      `${FAILURE} ${PAUSE} ${RETRY} pve1 uses 96.0% of its memory (relieveAbove limit: 92.0%). A drain or a required rule calls for 1 guest to move, and the plan leaves 1 unresolved.`,
+      `${FAILURE} ${PAUSE} ${RETRY} pve1 uses 96.0% of its memory (limit: 92.0%, set by relieveAbove.memory). 1 guest must move because of a required rule, and the plan leaves 1 in the wrong place.`,
     );
   });
 

@@ -40,7 +40,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
   'empty nodes': [{ drain: ['pve2', 'pve3'] }, 'True Drained: No guest is left on pve2, pve3.'],
   'guests that can leave': [
     { drain: ['pve3'], guests: [guest(301, 'pve3'), guest(302, 'pve3', { status: 'stopped' })] },
-    'False GuestsLeft: Guests that remain: 2 on pve3.',
+    'False GuestsLeft: pve3 still has 2 guests. The drain is under way.',
   ],
   'guests that cannot leave': [
     {
@@ -51,15 +51,15 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
         guest(302, 'pve3'),
       ],
     },
-    'False GuestsLeft: Guests that remain: 1 on pve2, 2 on pve3. These cannot leave now: 201 (locked (backup)); 301 (not running but paused).',
+    'False GuestsLeft: pve2 still has 1 guest, pve3 still has 2 guests. These cannot leave now: 201 (locked (backup)); 301 (not running but paused).',
   ],
   'a suspended policy': [
     { drain: ['pve3'], guests: [guest(301, 'pve3')], activity: { kind: 'Suspended' } },
-    'False GuestsLeft: Guests that remain: 1 on pve3. The policy is suspended: nothing migrates until it is resumed.',
+    'False GuestsLeft: pve3 still has 1 guest. The policy is suspended: nothing migrates until it is resumed.',
   ],
   'a strategy that does not drain': [
     { drain: ['pve3'], guests: [guest(301, 'pve3')], strategy: 'Cslb' },
-    'False GuestsLeft: Guests that remain: 1 on pve3. The strategy Cslb does not drain nodes: set spec.strategy to Optimize.',
+    'False GuestsLeft: pve3 still has 1 guest. The strategy Cslb does not drain nodes: set spec.strategy to Optimize.',
   ],
   'a template': [
     { drain: ['pve3'], guests: [guest(900, 'pve3', { template: true, status: 'stopped' })] },
@@ -67,7 +67,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
   ],
   'a guest that is migrating to the node': [
     { drain: ['pve3'], incoming: [{ node: 'pve3', vmid: 101, bytes: 1 }] },
-    'False GuestsLeft: Guests that remain: 1 on pve3. These cannot leave now: 101 (a migration may bring it there).',
+    'False GuestsLeft: pve3 still has 1 guest. These cannot leave now: 101 (a migration may bring it there).',
   ],
   'a guest that has just arrived': [
     {
@@ -75,11 +75,11 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
       guests: [guest(301, 'pve3')],
       incoming: [{ node: 'pve3', vmid: 301, bytes: 1 }],
     },
-    'False GuestsLeft: Guests that remain: 1 on pve3.',
+    'False GuestsLeft: pve3 still has 1 guest. The drain is under way.',
   ],
   'a guest that cannot be read': [
     { drain: ['pve3'], unreadable: [{ vmid: 301, node: 'pve3', detail: 'it is odd' }] },
-    'False GuestsLeft: Guests that remain: 1 on pve3. These cannot leave now: 301 (could not be read: it is odd).',
+    'False GuestsLeft: pve3 still has 1 guest. These cannot leave now: 301 (could not be read: it is odd).',
   ],
   'a guest whose node is unknown': [
     { drain: ['pve3'], unreadable: [{ vmid: 301, node: '', detail: 'it is odd' }] },
@@ -103,7 +103,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
       nodes: [absentNode('pve3', 'Offline')],
       guests: [guest(301, 'pve3', { status: 'unknown' })],
     },
-    'False GuestsLeft: Guests that remain: 1 on pve3. These cannot leave now: 301 (its node is offline).',
+    'False GuestsLeft: pve3 still has 1 guest. These cannot leave now: 301 (its node is offline).',
   ],
   'a node name in the wrong case, even beside a correct name': [
     { drain: ['pve2', 'PVE3'], guests: [guest(301, 'pve3')] },
@@ -126,7 +126,7 @@ describe('the condition Drained', () => {
     const locks = ['rollback', 'backup', 'clone', 'snapshot', 'backup', 'backup'];
     const guests = locks.map((lock, index) => guest(301 + index, 'pve3', { lock }));
     expect(drainedIn({ drain: ['pve3'], guests })).to.match(
-      /^False GuestsLeft: Guests that remain: 6 on pve3\. These cannot leave now: 302, 305, 306 \(locked \(backup\)\); 301 .*; 303 .*; and others, see status\.plan\.blocked\.$/,
+      /^False GuestsLeft: pve3 still has 6 guests\. These cannot leave now: 302, 305, 306 \(locked \(backup\)\); 301 .*; 303 .*; and others, see status\.plan\.blocked\.$/,
     );
   });
 });

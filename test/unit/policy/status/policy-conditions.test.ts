@@ -79,11 +79,11 @@ describe('the conditions of a policy', () => {
     };
     const updates = evaluatedConditions(plan, { kind: 'DryRun' }, undefined);
     expect(messageOf(updates, 'Balanced')).to.match(
-      /^A drain or a required rule calls for 3 guests to move, and the plan leaves 1 unresolved\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
+      /^3 guests must move because of a required rule, and the plan leaves 1 in the wrong place\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
     );
     const moving = { ...plan, migrations: imbalanced.migrations };
     expect(messageOf(evaluatedConditions(moving, acting, undefined), 'Balanced')).to.match(
-      /^A drain or a required rule calls for .* is within the tolerance of [\d.]+%: 1 migration planned, to bring the imbalance to [\d.]+%\.$/,
+      /^3 guests must move .* is within the tolerance of [\d.]+%\. The plan has 1 migration, to bring the imbalance to [\d.]+%\.$/,
     );
     const stuck: Plan = {
       ...plan,
@@ -91,11 +91,42 @@ describe('the conditions of a policy', () => {
       idleBelow: 0.3,
     };
     expect(messageOf(evaluatedConditions(stuck, acting, undefined), 'Balanced')).to.match(
-      /^Optimize finds no migration that helps\. A drain or a required rule calls for .* The imbalance of /,
+      /^Optimize finds no migration that helps\. 3 guests must move .* The imbalance of /,
     );
     const uneven: Plan = { ...stuck, imbalance: imbalanced.imbalance };
     expect(messageOf(evaluatedConditions(uneven, acting, undefined), 'Balanced')).to.match(
       /^Optimize finds .* exceeds the tolerance of [\d.]+%, but every node is below ignoreBelow \(30\.0%\)\.$/,
+    );
+  });
+
+  for (const [undrained, cause] of [
+    [3, 'a drain'],
+    [1, 'a drain or a required rule'],
+    [0, 'a required rule'],
+  ] as const)
+    it(`blame ${cause} if ${undrained} of 3 misplaced guests are on drained nodes`, () => {
+      const plan: Plan = { ...imbalanced, unmet: { before: 3, after: 0 }, undrained };
+      expect(messageOf(evaluatedConditions(plan, acting, undefined), 'Balanced')).to.include(
+        `3 guests must move because of ${cause}, and the plan takes care of that.`,
+      );
+    });
+
+  it('name a limit once for all nodes that exceed it', () => {
+    const full = { name: 'pve1', resource: 'memory', usedShare: 0.99, relieveAbove: 0.92 } as const;
+    const fullNodes = [full, { ...full, name: 'pve2', resource: 'cpu' }, { ...full, name: 'pve3' }] as const;
+    const updates = evaluatedConditions({ ...imbalanced, fullNodes }, acting, undefined);
+    expect(messageOf(updates, 'Balanced')).to.include(
+      'pve1 uses 99.0% of its memory, pve3 uses 99.0% of its memory (limit: 92.0%, set by relieveAbove.memory), ' +
+        'pve2 uses 99.0% of its CPU (limit: 92.0%, set by relieveAbove.cpu)',
+    );
+  });
+
+  it('give each warning about the placement a sentence of its own', () => {
+    const problems = ['a', 'b'].map(
+      (name) => ({ subject: `rule '${name}'`, kind: 'NoGuests', reason: 'matches no guest' }) as const,
+    );
+    expect(messageOf(evaluatedConditions({ ...balanced, problems }, acting, undefined), 'Ready')).to.include(
+      "Warning: In spec.placement, rule 'a' matches no guest. Warning: In spec.placement, rule 'b' matches no guest.",
     );
   });
 
@@ -110,12 +141,12 @@ describe('the conditions of a policy', () => {
       migrations,
     };
     expect(messageOf(evaluatedConditions(full, acting, undefined), 'Balanced')).to.match(
-      /is within the tolerance of [\d.]+%, but pve1 uses 99\.4% of its memory \(relieveAbove limit: 92\.0%\): 1 migration planned/,
+      /is within the tolerance of [\d.]+%, but pve1 uses 99\.4% of its memory \(limit: 92\.0%, set by relieveAbove\.memory\): 1 migration planned/,
     );
     const waiting = { ...fullNodes[0], pressure: { share: 0.14, limit: 0.1 } };
     const under: Plan = { ...full, fullNodes: [waiting] };
     expect(messageOf(evaluatedConditions(under, acting, undefined), 'Ready')).to.include(
-      ', but pve1 has a memory pressure stall of 14.0% (memoryPressure limit: 10.0%): 1 migration planned',
+      ', but pve1 has a memory pressure stall of 14.0% (limit: 10.0%, set by relieveAbove.memoryPressure): 1 migration planned',
     );
     const idle = evaluatedConditions(
       { ...balanced, strategy: 'Optimize', imbalance, idleBelow: 0.3 },

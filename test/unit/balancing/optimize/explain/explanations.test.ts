@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Plan } from '../../../../../src/balancing/model/plan.ts';
+import { type Plan, storedReason } from '../../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../../src/balancing/optimize/optimize.ts';
 import { haService } from '../../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
@@ -25,8 +25,15 @@ describe("Optimize's reason for a migration", () => {
 
     expect(reasonsOf(plan)).to.deep.equal([
       '102 makes room on pve2 for another guest',
-      "101 rule 'p' does not allow it on pve1",
+      "101 rule 'p' requires the guest to leave pve1",
     ]);
+  });
+
+  it('has no figure if the load of the source stays the same', () => {
+    const guests = [vm(101, 'pve1', 0, 0, { status: 'stopped' })];
+    const plan = planOptimize(loaded(THREE, guests), optimize({ placement: { drainNodes: ['pve1'] } }));
+
+    expect(plan.migrations.map(storedReason)).to.deep.equal(['pve1 is being drained.']);
   });
 
   it('names a rule of HA as such', () => {

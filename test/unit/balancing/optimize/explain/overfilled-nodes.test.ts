@@ -16,7 +16,7 @@ function drain(leaving: number, there: number, waitsForCapacity = false) {
 
 describe('a drain that fills other nodes', () => {
   const reason =
-    'asks for a drain that will fill pve2 to 93.0% of its memory, above the relieveAbove limit; to make room, shut down guest 103';
+    'asks for a drain that will fill pve2 to 93.0% of its memory, above the limit in spec.relieveAbove; to avoid that, shut down guest 103';
 
   it('continues, and names them with the guests whose shutdown would make room', () => {
     const plan = drain(30, 58);

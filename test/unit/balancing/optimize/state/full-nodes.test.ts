@@ -48,7 +48,9 @@ describe('a node above relieveAbove', () => {
     const plan = planOptimize(loaded(NODES, guests), optimize(MARKS));
 
     expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
-    expect(summarize(plan)).to.include('pve1 uses 92.0% of its memory (relieveAbove limit: 90.0%)');
+    expect(summarize(plan)).to.include(
+      'pve1 uses 92.0% of its memory (limit: 90.0%, set by relieveAbove.memory)',
+    );
     expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal([
       'it would make every target too full (see relieveAbove)',
       'pve2 has no room for its memory',

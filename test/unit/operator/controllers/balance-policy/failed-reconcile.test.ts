@@ -296,7 +296,7 @@ describe('a policy that cannot do its job', () => {
       expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([200]);
       const dropped = world.events.filter(({ reason }) => reason === 'MigrationsDropped');
       expect(dropped.map(({ message }) => message)).to.deep.equal([
-        `1 planned migration is not started: qemu/100 'vm-100': ${why}`,
+        `1 planned migration is cancelled: qemu/100 'vm-100': ${why}`,
       ]);
     });
   }

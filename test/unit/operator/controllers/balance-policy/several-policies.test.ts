@@ -192,7 +192,7 @@ describe('several policies on one cluster', () => {
     await world.run(20 * MINUTE_MS);
 
     expect(world.proxmox.requests).to.deep.equal([]);
-    expect(messages(world)).to.match(/not started: .*another name or CA/);
+    expect(messages(world)).to.match(/cancelled: .*another name or CA/);
   });
 
   it('count what a policy has in flight whose own PveCluster is not ready', async () => {

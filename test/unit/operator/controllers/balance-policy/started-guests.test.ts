@@ -13,7 +13,7 @@ describe('a policy and guests with a short uptime', () => {
 
     await world.run(50 * MINUTE_MS);
     expect(history(world)).to.deep.equal([]);
-    expect(messageOf(world, 'Ready')).to.match(/have just started.* The first may migrate at 20/);
+    expect(messageOf(world, 'Ready')).to.match(/are in a cooldown.* The first cooldown ends at 20/);
 
     await world.run(15 * MINUTE_MS);
     expect(history(world)).to.have.length.above(0);

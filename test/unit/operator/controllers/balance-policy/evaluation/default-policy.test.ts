@@ -90,7 +90,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
     const event = world.events.find(({ reason }) => reason === 'Balanced');
     for (const message of [messageOf(world, 'Ready'), messageOf(world, 'Balanced'), event?.message]) {
       expect(message)
-        .to.include("rule 'proxy' is broken (guests 100 on pve1, 103 on pve1)")
+        .to.include("rule 'proxy' is violated by guests 100 on pve1, 103 on pve1")
         .and.include('misplaced guests from 1 to 0 with 1 migration');
     }
     expect(world.proxmox.requests).to.deep.equal([]);

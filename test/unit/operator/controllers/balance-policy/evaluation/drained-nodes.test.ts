@@ -53,13 +53,22 @@ describe('a policy that drains nodes', () => {
     expectConsistentRecord(world);
   });
 
+  it('announces the purpose of its plan, if the one node that is left has no imbalance', async () => {
+    const world = createPolicyWorld(2);
+    world.apply('lab', drain('pve1'));
+    await world.run(MINUTE, () => inFlight(world).length > 0);
+    expect(world.events.find(({ reason }) => reason === 'Planned')?.message)
+      .to.include('. pve1 is being drained. Strategy: Optimize.')
+      .and.not.include('Imbalance');
+  });
+
   it('reports during the run which guests cannot leave, and why', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { lock: 'backup' });
     world.apply('lab', drain('pve1'));
     await world.run(MINUTE, () => inFlight(world).length > 0 && drained(world) === 'False Migrating');
     expect(messageOf(world, 'Drained')).to.match(
-      /^\d migrations? in flight, \d to come\..* As of the last evaluation: Guests that remain: 8 on pve1\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
+      /^\d migrations? in flight, \d to come\..* As of the last evaluation: pve1 still has 8 guests\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
     );
   });
 

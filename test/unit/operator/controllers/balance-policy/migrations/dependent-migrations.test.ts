@@ -283,7 +283,7 @@ describe('an approved swap of guests, whose first migration goes to the busier n
 
     expect(tasksOf(world)).to.deep.equal(['403 pve2 pve5']);
     expect(dropped(world)).to.deep.equal([
-      '2 planned migrations are not started: the window closes too soon to finish an exchange of guests',
+      '2 planned migrations are cancelled: the window closes too soon to finish an exchange of guests',
     ]);
   });
 });

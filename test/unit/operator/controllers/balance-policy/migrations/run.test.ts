@@ -41,7 +41,9 @@ describe('a policy', () => {
       '202 Succeeded',
     ]);
     for (const { reason } of history(world))
-      expect(reason).to.match(/^pve\d is busier than the rest\. Load score: \d+ on pve\d, \d+ on pve\d\.$/);
+      expect(reason).to.match(
+        /^pve\d is busier than the rest\. pve\d's load score is \d+\.\d times pve\d's\.$/,
+      );
     expect(world.policy().status).to.deep.include({
       inFlight: 0,
       migrations: [],
