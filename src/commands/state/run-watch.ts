@@ -5,7 +5,7 @@ import { present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../../migrations/guest-watch.ts';
 import {
-  describeHarmedGuest,
+  describeNewlyHarmed,
   describePossiblyHarmed,
   harmWait,
   newestHarmTime,
@@ -44,7 +44,7 @@ export function createRunWatch({ lists, store }: WatchStore, args: readonly stri
     },
     describeNewHarm() {
       const [movedGuests, otherGuests] = partition(found, (each) => harmStateOf(each) === 'RunsElsewhere');
-      const texts = present([...movedGuests.map(describeHarmedGuest), describePossiblyHarmed(otherGuests)]);
+      const texts = present([...movedGuests.map(describeNewlyHarmed), describePossiblyHarmed(otherGuests)]);
       return texts.length === 0 ? undefined : texts.join(' ');
     },
     sightings,

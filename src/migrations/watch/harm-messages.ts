@@ -143,11 +143,11 @@ function describeLostTarget(guest: HarmedGuest): string {
 }
 
 /** Says what has happened to a guest, and what to do about it. */
-export function describeHarmedGuest(guest: HarmedGuest): string {
+function describeHarmedGuest(guest: HarmedGuest): string {
   if (guest.lostTarget) return describeLostTarget(guest);
   const { target, state, locked, detail, nodeWentDown, follows } = guest;
   if (harmStateOf(guest) === 'RunsElsewhere')
-    return `${describeFate(guest)} Look for the cause on ${target}, which receives no guests for up to a day.`;
+    return `${describeFate(guest)} Look for the cause on ${target}.`;
   const command = repairCommand(guest);
   const doubt = nodeWentDown
     ? `${target} went down with it: \`journalctl -b -1 -e\` there may show why.`
@@ -161,6 +161,12 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
   ]).join(' ');
 }
 
+/** Announces a guest that has just been listed. A wait may last longer than its target is closed, and so leaves that out. */
+export function describeNewlyHarmed(guest: HarmedGuest): string {
+  const closure = harmStateOf(guest) === 'RunsElsewhere' && 'That node receives no guests for up to a day.';
+  return present([describeHarmedGuest(guest), closure]).join(' ');
+}
+
 /** Says how a container that is stopped on its target gets back to its source. Undefined if it has no such way. */
 function describeRetreat(guest: HarmedGuest): string | undefined {
   const { vmid, node, source, target, state, locked, retreat, refusal } = guest;
@@ -168,7 +174,7 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
     return `It is back on ${source}, and is being started.`;
   if (retreat === undefined || node !== target || state !== 'Stopped' || locked) return undefined;
   const commands = `run \`pct migrate ${vmid} ${source}\` on ${target}, and then \`pct start ${vmid}\` on ${source}`;
-  const repair = `Or repair the cause, then run \`pct start ${vmid}\` on ${target}.`;
+  const repair = `Or repair what kept it from starting, then run \`pct start ${vmid}\` on ${target}.`;
   if (refusal !== undefined) {
     const cause = asSentence(`Proxmox does not let it go back to ${source}: ${refusal}`);
     return retreat === 'Blocked'
@@ -181,7 +187,7 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
     case 'Blocked':
       return `It is migrated back if, within three hours of its arrival, ${source} is online and has room for its disks and its memory, and Proxmox reports its configuration. ${repair}`;
     case 'Forbidden':
-      return `The credentials lack VM.PowerMgmt, so move it back by hand: ${commands}. ${repair}`;
+      return `The balancer cannot move it back, because the credentials lack VM.PowerMgmt. To do that by hand, ${commands}. ${repair}`;
     case 'Ended':
       return `If ${source} has room for its disks, ${commands}. ${repair}`;
   }
@@ -193,6 +199,7 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
  */
 function repairAdvice({ vmid, type, state, node, source, target }: HarmedGuest, command: string): string {
   const repair = `\`${command}\` on ${node}`;
+  if (state === 'Locked') return `Check the log of its last task, then run ${repair}.`;
   if (type !== 'qemu' || state !== 'Paused' || node !== source)
     return `Find and fix the cause, then run ${repair}.`;
   const stop = `\`qm stop ${vmid} --skiplock --migratedfrom ${source}\` on ${target}`;
@@ -203,7 +210,7 @@ function repairAdvice({ vmid, type, state, node, source, target }: HarmedGuest, 
 type HarmOutlook = 'GoesOn' | 'Pauses' | 'Omitted';
 
 const OUTLOOKS: Readonly<Record<HarmOutlook, string>> = {
-  GoesOn: 'The migration may not be the cause, so balancing goes on, beginning with one trial migration.',
+  GoesOn: 'The migration may not be the cause, so balancing goes on, beginning with a single migration.',
   Pauses: 'The migration may not be the cause. Balancing pauses while the other migrated guests are checked.',
   Omitted: 'The migration may not be the cause.',
 };
@@ -258,7 +265,7 @@ export function harmWait(guests: readonly HarmedGuest[], acceptCommand: string):
     otherVmids.length > 0 && `Also harmed: ${abbreviateList(otherVmids)}.`,
     guests.every((guest) => harmStateOf(guest) === 'RunsElsewhere')
       ? 'Until this is resolved, this maintenance waits.'
-      : 'Until this is resolved, no migration or node reboot starts.',
+      : 'Until this is resolved, the balancer starts no migration or node reboot.',
   ]).join(' ');
   const advice = `To go on anyway: \`${acceptCommand}\`.`;
   return { reason: 'GuestHarmed', cause, advice, stalled: true };

@@ -36,7 +36,9 @@ describe('a policy whose container does not start on its target', () => {
     const moves = site.migrations.slice(count).map(({ source, target }) => `${source}>${target}`);
     expect(new Set(moves)).to.deep.equal(new Set(['pve3>pve1']));
     expect(site.ready()).to.contain('pve2 receives no guests for up to a day, because container 101');
-    expect(site.warnings('GuestHarmed').at(-1)).to.contain('Look for the cause on pve2, which receives no');
+    expect(site.warnings('GuestHarmed').at(-1)).to.contain(
+      'Look for the cause on pve2. That node receives no',
+    );
   }
 
   for (const [mover, traits] of [
@@ -95,7 +97,9 @@ describe('a policy whose container does not start on its target', () => {
     site.control.panic('pve2');
     await site.pass(20);
     expect(site.down()).not.to.include(101);
-    expect(site.ready()).to.contain('Until this is resolved, no migration or node reboot starts.');
+    expect(site.ready()).to.contain(
+      'Until this is resolved, the balancer starts no migration or node reboot.',
+    );
   });
 });
 

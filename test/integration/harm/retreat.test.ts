@@ -307,14 +307,14 @@ describe('a container that does not start on the target of a drain', () => {
     await site.pass(15);
     expect(movesOf(site, 101)).to.deep.equal(['pve1>pve2']);
     expect(site.condition('Stalled')?.message).to.contain(
-      'lack VM.PowerMgmt, so move it back by hand: run `pct migrate 101 pve1` on pve2, and then `pct start 101` on pve1.',
+      'lack VM.PowerMgmt. To do that by hand, run `pct migrate 101 pve1` on pve2, and then `pct start 101` on pve1.',
     );
     site.control.bulkMigrate('pve2', [101], 'pve1');
     await site.pass(1);
     site.control.actAsUser(101, 'start');
     await site.pass(60);
     expect(site.condition('Stalled')?.message).to.contain(
-      'and runs on pve1 instead. Look for the cause on pve2,',
+      'and runs on pve1 instead. Look for the cause on pve2. Until this is resolved',
     );
     expect(site.down()).to.deep.equal([]);
   });

@@ -4,7 +4,7 @@ import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runt
 import { isOperatorError } from '../../../lib/errors.ts';
 import type { Logger } from '../../../lib/logger.ts';
 import {
-  describeHarmedGuest,
+  describeNewlyHarmed,
   describePossibleHarm,
   describeRecovery,
   describeRestart,
@@ -110,7 +110,7 @@ function createWatchAnnouncer(
     events.record(ownerOf(migration), { type: 'Warning', reason: 'ContainerStopped', action, message });
   return {
     harmed(guest) {
-      const message = describeHarmedGuest(guest);
+      const message = describeNewlyHarmed(guest);
       events.record(cluster, { type: 'Warning', reason: 'GuestHarmed', action, message });
       if (guest.type === 'lxc' && guest.state === 'Stopped' && guest.node === guest.source)
         reportStop(guest, message);

@@ -135,6 +135,11 @@ describe('a guest that did not start, and runs elsewhere', () => {
     expect(waitOf(OWN)?.advice).to.contain('After the repair, run');
   });
 
+  it('does not say that its target receives no guests, because the stall outlasts that', () =>
+    expect(waitOf(OWN)?.cause)
+      .to.contain('Look for the cause on pve2.')
+      .and.not.contain('receives no guests'));
+
   it("stalls a later maintenance that includes the guest's node, such as the next night's", () =>
     expect(waitOf({ nodes: [{ name: 'pve1', state: 'Pending' }] })?.reason).to.equal('GuestHarmed'));
 
@@ -147,7 +152,7 @@ describe('a guest that did not start, and runs elsewhere', () => {
     const status = { ...OWN, nodes: [{ name: 'pve2', state: 'Returning' }] };
     expect(waitOf(status)).to.equal(undefined);
     expect(waitOf(status, [HARMED])?.cause).to.contain(
-      'Until this is resolved, no migration or node reboot starts.',
+      'Until this is resolved, the balancer starts no migration or node reboot.',
     );
   });
 });

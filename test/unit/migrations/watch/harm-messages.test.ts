@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { describeHarmedGuest } from '../../../../src/migrations/watch/harm-messages.ts';
+import { describeNewlyHarmed } from '../../../../src/migrations/watch/harm-messages.ts';
 import { harmed } from '../../../support/policies/watch-entries.ts';
 
-describe('describeHarmedGuest', () => {
+describe('describeNewlyHarmed', () => {
   for (const [title, changes, isDoubted] of [
     ['is stopped', {}, true],
     ['is stopped and locked', { locked: true }, false],
@@ -10,7 +10,7 @@ describe('describeHarmedGuest', () => {
     ['went down with its node', { nodeWentDown: true }, false],
   ] as const)
     it(`${isDoubted ? 'suggests' : 'does not suggest'} a power-off for a guest that ${title}`, () =>
-      expect(describeHarmedGuest(harmed(changes)).includes('powers itself off')).to.equal(isDoubted));
+      expect(describeNewlyHarmed(harmed(changes)).includes('powers itself off')).to.equal(isDoubted));
 
   for (const [changes, command] of [
     [{ type: 'lxc', detail: 'no bridge' }, 'pct start 101'],
@@ -21,5 +21,5 @@ describe('describeHarmedGuest', () => {
     [{ state: 'Paused', locked: true }, 'qm unlock 101 && qm resume 101'],
   ] as const)
     it(`advises \`${command}\` for a guest with ${JSON.stringify(changes)}`, () =>
-      expect(describeHarmedGuest(harmed(changes))).to.contain(`run \`${command}\` on pve2`));
+      expect(describeNewlyHarmed(harmed(changes))).to.contain(`run \`${command}\` on pve2`));
 });

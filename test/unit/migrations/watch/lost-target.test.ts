@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Sighting } from '../../../../src/migrations/guest-watch.ts';
-import { describeHarmedGuest } from '../../../../src/migrations/watch/harm-messages.ts';
+import { describeNewlyHarmed } from '../../../../src/migrations/watch/harm-messages.ts';
 import { afterLook } from '../../../../src/migrations/watch/judge-look.ts';
 import { lookAtGuest } from '../../../../src/migrations/watch/look-at-guest.ts';
 import { readTargetLoss } from '../../../../src/migrations/watch/lost-target.ts';
@@ -130,7 +130,7 @@ describe('the message about a lost target', () => {
     [{ state: 'Stopped' }, 'The guest is stopped on pve1: run `qm start 101` there.'],
   ] as const)
     it(`names the node, and can end with "${ending}"`, () => {
-      const message = describeHarmedGuest(listed(changes));
+      const message = describeNewlyHarmed(listed(changes));
       expect(message).to.contain('pve2 went down during the migration of guest 101 (web) from pve1.');
       expect(message.slice(-ending.length)).to.equal(ending);
     });
