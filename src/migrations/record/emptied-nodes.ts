@@ -38,7 +38,7 @@ export type UnavailableTarget = {
   | { readonly kind: 'GuestLeaves' | 'TasksUnread' }
   /** The node is, or may be, switched off every day. That holds up no drain and no required rule. */
   | { readonly kind: 'OftenOff' | 'OffTimesUnread' }
-  | { readonly kind: 'GuestHasLeft'; readonly until: number }
+  | { readonly kind: 'GuestHasLeft'; readonly user: string; readonly until: number }
 );
 
 export interface Emptying {
@@ -232,7 +232,7 @@ function afterMove(
   if (entry === undefined) return undefined;
   const wayOut = retryPhrase === undefined ? '' : `; to allow guests now, run ${retryPhrase}`;
   const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying the node${wayOut}`;
-  return { kind: 'GuestHasLeft', node, until: Date.parse(entry.until), reason };
+  return { kind: 'GuestHasLeft', node, user: entry.user, until: Date.parse(entry.until), reason };
 }
 
 function whileUnread({ node }: NodeFacts, { taskReadFailures }: Tasks): UnavailableTarget | undefined {

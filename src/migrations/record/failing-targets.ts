@@ -1,11 +1,13 @@
 import type { FailingTarget } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
+import { acceptsNoGuestsFor, withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { partition } from '../../lib/collections.ts';
+import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import type { UnavailableTarget } from './emptied-nodes.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 
 /**
@@ -94,11 +96,25 @@ export function withFailingTargets(
   );
 }
 
-/** Returns one message for each node that may not receive guests. */
-export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): readonly string[] {
-  return nodes.flatMap(({ name, noGuestsReason }) =>
-    noGuestsReason === undefined ? [] : [`${name} ${noGuestsReason}.`],
-  );
+/** Says which nodes may not receive guests. Nodes with the same reason, or that one user may be emptying, share a message. */
+export function describeFailingTargets(
+  { nodes }: Pick<Cluster, 'nodes'>,
+  unavailableTargets: readonly UnavailableTarget[] = [],
+): readonly string[] {
+  const emptiedNodes = unavailableTargets.filter((target) => target.kind === 'GuestHasLeft');
+  const closedNodes = nodes.flatMap((node) => {
+    const { name, noGuestsReason: reason } = node;
+    const emptied = emptiedNodes.find(
+      (each) => each.node === name && acceptsNoGuestsFor(node, 'EmptiedOrOftenOff'),
+    );
+    const label = emptied ? `${name} (until ${formatTime(emptied.until)})` : name;
+    return reason === undefined ? [] : { name, reason, label, cause: emptied?.user ?? reason };
+  });
+  return [...Map.groupBy(closedNodes, ({ cause }) => cause).values()].map(([first, ...others]) => {
+    const labels = others.map(({ label }) => label);
+    const rest = labels.length > 0 && `The same goes for ${labels.join(', ')}.`;
+    return present([`${first?.name} ${first?.reason}.`, rest]).join(' ');
+  });
 }
 
 /**

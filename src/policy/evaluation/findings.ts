@@ -124,7 +124,7 @@ function messageParts(
       activity.kind === 'Watching' ? 'Omitted' : 'GoesOn',
     ),
     clusterWarnings: [
-      ...describeFailingTargets({ nodes }),
+      ...describeFailingTargets({ nodes }, findings.unavailableTargets),
       ...describeMovedBack(guestsLeftAlone(before.movedBack ?? [])),
       ...runner.notes({ ...livePlan, plan: proposal.shownPlan }),
     ],

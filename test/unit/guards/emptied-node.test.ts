@@ -38,6 +38,17 @@ describe('after an admin has emptied a node, the operator', () => {
     expect(await run(20)).to.deep.equal([FIRST]);
   });
 
+  it('names the user and the way out once for all nodes that this user has emptied', async () => {
+    const { proxmox, run, status } = byOperator({ mode: 'DryRun' });
+    emptyByHand(proxmox);
+    proxmox.addGuest(901, 'pve5', { memoryBytes: 1 });
+    proxmox.startForeign(901, 'pve6', { user: 'jane@pve', milliseconds: 0 });
+    await run(30);
+    const message = findCondition(status().conditions, 'Ready')?.message;
+    expect(message).to.match(/pve4 receives no guests .* The same goes for pve5 \(until \S+Z\)\./);
+    expect(message?.match(/jane@pve|retry-nodes/g)).to.deep.equal(['jane@pve', 'retry-nodes']);
+  });
+
   it('still waits after its restart, although Proxmox no longer lists the task', async () => {
     const { world, proxmox, run } = byOperator({ ...ONLY_FIRST, interval: '1m' });
     emptyByHand(proxmox);
