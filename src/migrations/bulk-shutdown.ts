@@ -10,7 +10,7 @@ export function describeBulkShutdown({ action, node }: BulkShutdown): string {
 export function bulkShutdownWait({ action, node }: BulkShutdown): Wait {
   return {
     reason: 'BulkShutdown',
-    cause: `The datacenter's ${action} runs as a task of ${node}, and would miss a guest that migrates.`,
-    until: untilEvent('Nothing starts until that task has ended.'),
+    cause: `The datacenter's ${action} runs as a task of ${node}, and would skip any guest that changes its node meanwhile.`,
+    until: untilEvent('The balancer waits until that task has ended.'),
   };
 }

@@ -7,7 +7,7 @@ import { REBOOT_WORK, type StopWorld, stopWorlds } from '../support/maintenance/
 
 describe('the PveCluster of a node that goes offline', () => {
   const open = stopWorlds();
-  const FAILED = 'Warning NodeOffline: pve3 is offline. Run `pvecm status` on another node.';
+  const FAILED = 'Warning NodeOffline: pve3 is offline. Run `pvecm status` on a node that is online.';
   const PLANNED = 'Normal NodeOffline: pve3 is offline after a drain or a shutdown.';
   const BACK = 'Normal NodeOnline: pve3 is back online.';
 

@@ -49,7 +49,7 @@ export async function adoptUntrackedMigrations(
   if (taskWithoutTarget && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `Guest ${taskWithoutTarget.vmid} is migrating under the balancer's Proxmox user (${taskWithoutTarget.upid}). The lookup of its target node has no result yet`,
+      `Guest ${taskWithoutTarget.vmid} is migrating under the balancer's Proxmox user, and the balancer waits until Proxmox names the target node (task ${taskWithoutTarget.upid})`,
     );
   }
   for (const entry of entries) {

@@ -103,7 +103,10 @@ export function evaluateGuest(guest: GuestFindings): Verdict {
 const UNDECIDED: Verdict = { kind: 'Undecided' };
 
 const VERDICTS_WITHOUT_TASK: Readonly<Record<GuestLocation, Verdict>> = {
-  Source: ended('NotStarted', 'The request never arrived at Proxmox VE, so the guest has not moved.'),
+  Source: ended(
+    'NotStarted',
+    'The request never arrived at Proxmox VE, so the guest has not moved. A later plan may try again.',
+  ),
   Target: ended('Succeeded', 'The guest was on the target; its task log was gone.'),
   Neither: ended(
     'Unknown',
@@ -183,7 +186,7 @@ function evaluateHaRequest(
   if (sinceArrivalMs < MIN_TIME_ON_TARGET_MS) return UNDECIDED;
   const haState = haStateOf(target);
   const finalState = wasStopped
-    ? '. The guest was stopped already'
+    ? '. The guest was not running before the move'
     : `, and then ${describeHaState(haState)}`;
   const detail = haState === 'started' ? '' : finalState;
   return ended('Succeeded', `Migrated by HA${detail}.${describeLeftLock(target)}`);
@@ -199,7 +202,7 @@ function evaluateOnSource(
   if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
-      `HA moved the guest to ${targetNode} and back, because of an HA rule or because it could not run there.`,
+      `HA moved the guest to ${targetNode} and back. Check its HA rules, and whether it can run there.`,
     );
   if (sinceRequestMs < HA_PICKUP_TIMEOUT_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))

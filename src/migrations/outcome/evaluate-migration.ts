@@ -66,7 +66,7 @@ export function evaluateMigration(
     const cause = reportedGuest === lead ? lead.message : namedCause;
     return end(
       outcome,
-      `${cause} Guests ${listVmids(endedGuests)} move together, and ended up on ${commonNode}.`,
+      `${cause} Guests ${listVmids(endedGuests)}, which HA keeps together, ended up on ${commonNode}.`,
     );
   }
   const placeTexts = places.flatMap(([node, group]) =>

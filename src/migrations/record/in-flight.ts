@@ -108,12 +108,14 @@ export function untrackedWait(
   user: string,
   owner: 'policy' | 'maintenance',
 ): Wait {
-  const tasks = untracked.map(({ vmid, upid }) => `guest ${vmid} (${withoutBackticks(upid)})`);
+  const guests = untracked.map(({ vmid }) => `guest ${vmid}`);
+  const tasks = untracked.map(({ upid }) => withoutBackticks(upid));
   return {
     reason: 'ForeignMigrations',
-    cause: `Another client is migrating guests with the balancer's own login (${withoutBackticks(user)}): ${abbreviateList(tasks, 3)}.`,
+    cause: `Another client is migrating guests with the balancer's own login (${withoutBackticks(user)}): ${abbreviateList(guests, 3)}.`,
     until: untilEvent(`The ${owner} waits until these migrations have ended.`),
-    advice: 'If another operator started them, give each operator a token of its own.',
+    advice: 'If that client is a second installation of the balancer, give it a token of its own.',
+    details: `${tasks.length === 1 ? 'Task' : 'Tasks'}: ${abbreviateList(tasks, 3)}.`,
   };
 }
 

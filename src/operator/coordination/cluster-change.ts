@@ -27,10 +27,10 @@ export function fateOfRecords(
   if (metadata.annotations?.[OTHER_CLUSTER] === change) return 'Discard';
   throw new OperatorError(
     'ClusterChanged',
-    `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Correct the endpoints if they are wrong. ` +
-      `If it is the same cluster, and only its name or CA has changed, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
-      `If your policies should act on another cluster, delete any NodeMaintenance, and run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`. ` +
-      'That clears the history and the list of harmed guests.',
+    `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Do one of three things. 1. If the endpoints are wrong, correct them. ` +
+      `2. If it is the same cluster, and only its name or CA has changed, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
+      '3. To switch to another cluster, which clears the history and the list of harmed guests, ' +
+      `delete any NodeMaintenance, and run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`.`,
   );
 }
 

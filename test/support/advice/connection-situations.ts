@@ -138,7 +138,7 @@ export const duplicateCluster = operatorSituation(
       await world.remove(PVE_CLUSTERS, 'twin');
     },
     async 'once the older PveCluster is deleted'(user, world) {
-      await world.remove(PVE_CLUSTERS, user.reads(/Either delete 'proxmox\/(\w+)'/));
+      await world.remove(PVE_CLUSTERS, user.reads(/To use 'twin', delete 'proxmox\/(\w+)'/));
     },
   },
 );
@@ -156,7 +156,7 @@ export const changedCluster = operatorSituation(
   },
   {
     'once it points back'(user, world) {
-      user.reads(/Correct the endpoints/);
+      user.reads(/If the endpoints are wrong, correct them/);
       return pointAt(world, world.simulator());
     },
   },

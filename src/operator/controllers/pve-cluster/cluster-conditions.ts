@@ -41,7 +41,7 @@ export function clusterProblemOf(
   if (older !== undefined) {
     return {
       reason: 'DuplicateCluster',
-      message: `PveCluster '${name}' is ignored, because the older PveCluster '${older}' points to the same Proxmox cluster. Either delete '${older}', or delete '${name}' and create its policies again for the older one.`,
+      message: `PveCluster '${name}' is ignored, because the older PveCluster '${older}' points to the same Proxmox cluster. To use '${name}', delete '${older}'. Otherwise, delete '${name}', and create the policies of '${name}' again for '${older}'.`,
     };
   }
   return probe.quorate

@@ -34,7 +34,7 @@ export async function findNodeEvents(
     const isPlanned = isDrained(name) || (await ifReadable(proxmox.isShutDown(name, signal), signal));
     const message = isPlanned
       ? `${name} is offline after a drain or a shutdown.`
-      : `${name} is offline. Run \`pvecm status\` on another node.`;
+      : `${name} is offline. Run \`pvecm status\` on a node that is online.`;
     events.push({ type: isPlanned ? 'Normal' : 'Warning', reason: 'NodeOffline', action: 'Probe', message });
   }
   // A node that was removed from the cluster is no longer listed as offline either.

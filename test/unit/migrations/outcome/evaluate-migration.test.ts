@@ -114,7 +114,7 @@ const CASES: readonly Case[] = [
     [arrived, { ...arrived, haState: 'stopped' }],
     undefined,
     'Succeeded',
-    'Guest 101: Migrated by HA, and then stopped in HA. Guests 100, 101 move together, and ended up on pve2.',
+    'Guest 101: Migrated by HA, and then stopped in HA. Guests 100, 101, which HA keeps together, ended up on pve2.',
   ],
   ['one guest is first seen to have stayed behind', 300, [arrived, left], undefined, 'Undecided'],
   ['one guest has stayed behind for less than three minutes', 300, [arrived, left], 121, 'Undecided'],
@@ -140,7 +140,7 @@ const CASES: readonly Case[] = [
     [failed, failed],
     undefined,
     'Failed',
-    "HA's migration ended with 'migration aborted'. The guest stayed on its source node. Guests 100, 101 move together, and ended up on pve1.",
+    "HA's migration ended with 'migration aborted'. The guest stayed on its source node. Guests 100, 101, which HA keeps together, ended up on pve1.",
   ],
   ["one guest's task failed and no guest moved", 120, [left, failed], undefined, 'Failed', 'Guest 101: '],
   [
@@ -201,7 +201,7 @@ describe('when HA moves several guests together, their migration', () => {
       ...second,
       arrival: { kind: 'Down', harm: { state: 'Paused' }, message: 'Down on pve2.' },
     };
-    const message = 'Guest 101: Down on pve2. Guests 100, 101 move together, and ended up on pve2.';
+    const message = 'Guest 101: Down on pve2. Guests 100, 101, which HA keeps together, ended up on pve2.';
     expect(evaluateMigration(NODES, [first, paused], 0)).to.include({
       outcome: 'Failed',
       message,

@@ -211,7 +211,7 @@ describe('a stopped guest in a planned drain', () => {
     await world.run(10 * MINUTE, () => outcomes(world).length === 1);
     expect(outcomes(world)).to.deep.equal(['401 Succeeded']);
     expect(world.policy().status?.history?.[0]?.message).to.equal(
-      'Migrated by HA. The guest was stopped already.',
+      'Migrated by HA. The guest was not running before the move.',
     );
   });
 

@@ -94,7 +94,7 @@ describe('guests that HA moves together', () => {
       expect(outcomes(world)).to.deep.equal(['100 Failed']);
       expect(history(world)[0]?.message).to.contain('Guest 101: HA');
       const onTarget =
-        course === 'Errs' ? '100, 101, 102 move together, and ended up on' : 'apart: 100, 102 on';
+        course === 'Errs' ? '100, 101, 102, which HA keeps together, ended up on' : 'apart: 100, 102 on';
       expect(history(world)[0]?.message).to.contain(onTarget);
       expect(guestsInCooldown(world)).to.deep.equal(GROUP);
       expectConsistentRecord(world);
