@@ -64,7 +64,9 @@ export const status = viewCommand({
         '',
       ]);
     const lastRun =
-      lastRunTime === undefined ? describeNoRun(filed) : `cslb balance last planned at ${lastRunTime}.`;
+      lastRunTime === undefined
+        ? describeNoRun(filed)
+        : `\`cslb balance\` made its last plan at ${lastRunTime}.`;
     return {
       lines: [
         ...caveats,

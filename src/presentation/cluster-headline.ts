@@ -216,7 +216,8 @@ function describePolicy(name: string, policy: PolicyFacts, why: string): Headlin
   if (status.migrations?.length) return state('Working', `${working}. ${describeInFlight(policy)}`);
   if (status.lastEvaluationTime === undefined) return state('Unknown', 'has not been evaluated yet');
   const planned = countOf(status.plan?.migrationCount ?? 0, 'migration');
-  if (approvalState(policy) === 'Awaited') return state('Asking', `has a plan for you: ${planned}`);
+  if (approvalState(policy) === 'Awaited')
+    return state('Asking', `has a plan for you to approve: ${planned}`);
   if (status.activity === 'Settling') return state('Working', working);
   const balanced = findCondition(status.conditions, 'Balanced')?.status ?? 'Unknown';
   const balance = BALANCES[balanced];
@@ -231,18 +232,15 @@ function describePolicy(name: string, policy: PolicyFacts, why: string): Headlin
   if (fault?.balanced.includes(balanced)) return state(fault.indicator, fault.text);
   if (balanced !== 'False') return state(balanced === 'True' ? 'Good' : 'Unknown', balance);
   if (status.evaluation?.result === 'Exhausted')
-    return state(
-      'Paused',
-      `${balance}, and the strategy ${policy.spec.strategy} finds no migration that helps`,
-    );
+    return state('Paused', `${balance}, and no migration is planned`);
   return state(status.activity === 'Migrating' ? 'Working' : 'Paused', balance);
 }
 
-/** Returns text such as `2 of 10 guests are on their way`. */
+/** Returns text such as `2 of the plan's 10 guests are on their way`. */
 function describeInFlight({ status = {} }: PolicyFacts): string {
   const { migrations = [], plan } = status;
   const total = Math.max(migrations.length, plan?.migrationCount ?? 0);
   const guests = countOf(total, 'guest');
-  const moving = total === migrations.length ? guests : `${migrations.length} of ${guests}`;
+  const moving = total === migrations.length ? guests : `${migrations.length} of the plan's ${guests}`;
   return `${moving} ${migrations.length === 1 ? 'is on its' : 'are on their'} way`;
 }

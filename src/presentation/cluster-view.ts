@@ -98,7 +98,9 @@ export interface GuestFate {
 }
 
 export interface PlanHeading {
-  /** A clause such as `Plan 2-7bf1d971b8ff for lab awaits approval`. */
+  /** The plan's name, such as `Plan 2-7bf1d971b8ff for lab`. */
+  readonly subject: string;
+  /** A phrase that follows the subject, such as `awaits approval`. */
   readonly state: string;
   readonly made: string;
   /** When the plan or its approval expires. */

@@ -1,8 +1,10 @@
 import { meaningOf } from '../api/block-reasons.ts';
 import { REPORT_READ_TIME } from '../api/resource.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
+import { type BlockKind, isAboutPermission } from '../balancing/model/block.ts';
 import { compareNames } from '../balancing/model/order.ts';
-import { abbreviateList, present } from '../lib/text/listing.ts';
+import { describeNodesAlike, listAlternatives, present } from '../lib/text/listing.ts';
+import { adviseOnBlock, BLOCK_REMEDIES } from '../policy/impasse/block-remedies.ts';
 import { readReports } from '../resources/report-contents.ts';
 import { coverAllVmids, type ReportFacts } from '../resources/report-coverage.ts';
 import type { StrategyAdviceView } from './strategy-advice.ts';
@@ -40,7 +42,7 @@ export interface GuestExplanation {
   readonly possibleLead: string;
   /** A message that replaces `possible` if the possible targets are unknown. */
   readonly uncertainty?: string;
-  /** Why the other nodes cannot take the guest. Nodes with the same obstacle share one entry. */
+  /** Why the other nodes cannot take the guest, in sentences. Nodes with the same obstacle share one entry. */
   readonly obstacles: readonly { readonly nodes: readonly string[]; readonly why: string }[];
 }
 
@@ -57,40 +59,54 @@ export function explainGuest(
   const { rules, haRules } = guest;
   const isStranded = nodes.some(({ name, offline }) => name === guest.node && offline);
   const others = isStranded ? [] : nodes.filter(({ name }) => name !== guest.node);
-  const unavailableTargets = others.flatMap(({ name, closed }) =>
-    closed === undefined ? [] : { nodes: [name], why: `${name} ${closed}` },
-  );
-  const obstacleAt = (name: string) => guest.obstacles.find((each) => each.nodes.includes(name))?.detail;
-  const accepting = others.filter((node) => node.closed === undefined).map(({ name }) => name);
-  const byObstacle = Map.groupBy(accepting, obstacleAt);
-  const open = byObstacle.get(undefined) ?? [];
-  const unlessSaid = (detail: string) => (detail === guest.detail ? 'the same reason' : detail);
+  const byObstacle = Map.groupBy(others, (node) => node.closed ?? obstacleAt(node.name, guest));
+  const open = (byObstacle.get(undefined) ?? []).map(({ name }) => name);
   const isUncertain = guest.unexamined === true && open.length > 0;
   return {
     reason: guest.reason,
-    why: present([describeReason(guest, strategyAdvice), guest.advice]).join(' '),
+    why: present([describeReason(guest, strategyAdvice), guest.advice ?? remedyFor(guest)]).join(' '),
     rules: [...rules.map((name) => `rule '${name}'`), ...haRules.map((name) => `HA rule '${name}'`)],
     possible: isUncertain ? [] : open,
     possibleLead: introduceTargets(guest),
     ...(isUncertain && {
-      uncertainty: `Its configuration has not been read yet, so it is unknown whether ${abbreviateList(open)} can take it.`,
+      uncertainty: `Its configuration has not been read yet, so it is unknown whether ${listAlternatives(open)} can take it.`,
     }),
     ...(isStranded && { uncertainty: `It cannot migrate until ${guest.node} is back online.` }),
-    obstacles: [
-      ...[...byObstacle].flatMap(([detail, names]) =>
-        detail === undefined
-          ? []
-          : { nodes: names, why: `${unlessSaid(detail)} (${abbreviateList(names, maxNamed)})` },
-      ),
-      ...unavailableTargets,
-    ].sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
+    obstacles: [...byObstacle]
+      .flatMap(([phrase, group]) => {
+        const names = group.map(({ name }) => name);
+        return phrase === undefined ? [] : { nodes: names, why: describeNodesAlike(names, phrase, maxNamed) };
+      })
+      .sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
   };
+}
+
+/** Returns why the guest may not go to a node, as a phrase that follows the node's name. */
+function obstacleAt(node: string, guest: ExplainedGuest): string | undefined {
+  const detail = guest.obstacles.find(({ nodes }) => nodes.includes(node))?.detail;
+  if (detail === undefined) return undefined;
+  return detail === guest.detail ? 'is ruled out for the same reason' : `is ruled out: ${detail}`;
+}
+
+/** Says what ends the reason why a guest stays, unless the reason's details say that themselves. */
+export function remedyFor({
+  reason,
+  detail,
+  type,
+}: Pick<ExplainedGuest, 'reason' | 'detail' | 'type'>): string | undefined {
+  const namesRemedy = isAboutPermission(reason) || reason === 'TiedToNode' || reason === 'StorageDisabled';
+  if (!isBlockKind(reason) || (namesRemedy && detail !== undefined)) return undefined;
+  return adviseOnBlock(reason, type && { type });
+}
+
+function isBlockKind(reason: string): reason is BlockKind {
+  return Object.hasOwn(BLOCK_REMEDIES, reason);
 }
 
 function introduceTargets({ reason }: ExplainedGuest): string {
   if (reason === 'Excluded' || reason === 'NodeExcluded') return 'Without the exclusion, it could go to';
   const isFree = ['NotNeeded', 'Planned', 'Stopped', 'Expired'].includes(reason);
-  return isFree ? 'It could go to' : 'Otherwise, it could go to';
+  return isFree ? 'It could go to' : 'Once it is free to move, it could go to';
 }
 
 /** Whether the advice is about this guest. No strategy would move a guest that is blocked. */

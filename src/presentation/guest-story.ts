@@ -4,7 +4,6 @@ import { guestLabel } from '../balancing/model/guest-name.ts';
 import { present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 import { describeProgress } from '../migrations/record/downtime.ts';
-import { BLOCK_REMEDIES } from '../policy/impasse/block-remedies.ts';
 import type { ClusterView, GuestFate, GuestWork, PastMigration } from './cluster-view.ts';
 import { adviseOnBackoff, type BackoffAdvice, describeHarmFor } from './guest-holds.ts';
 import { isInFlight, movesGuest } from './guest-migrations.ts';
@@ -14,6 +13,7 @@ import {
   explainGuest,
   type GuestExplanation,
   type ReportedGuests,
+  remedyFor,
 } from './guest-reasons.ts';
 import { findIdentityChange, isReportedSince } from './guest-since-migration.ts';
 import { relativeTime } from './relative-time.ts';
@@ -179,10 +179,14 @@ function migratingFacts(vmid: number, { migrations }: GuestWork): readonly Guest
       const { source, target, state, maintenance } = entry;
       const owner = maintenance === undefined ? '' : ` for the maintenance ${maintenance}`;
       const progress = present([state, describeProgress(entry)]).join(', ');
-      const advice = state === 'Overdue' ? ` It has exceeded its timeout: check its task on ${source}.` : '';
+      const meanings: Readonly<Record<string, string>> = {
+        Pending: ' Proxmox has not confirmed the request yet.',
+        Queued: ' HA has the request, and starts the migration itself.',
+        Overdue: ` It has exceeded its timeout: check its task on ${source}.`,
+      };
       return {
         kind: 'Migrating',
-        message: `Guest ${vmid} is migrating from ${source} to ${target}${owner} (${progress}).${advice}`,
+        message: `Guest ${vmid} is migrating from ${source} to ${target}${owner} (${progress}).${meanings[state] ?? ''}`,
       };
     });
 }
@@ -231,12 +235,8 @@ function blockedFacts(vmid: number, { blocked = [] }: GuestSources): readonly Gu
     .filter(({ examples = [] }) => examples.some((guest) => guest.vmid === vmid))
     .map(({ reason }) => ({
       kind: 'Blocked',
-      message: `Guest ${vmid} cannot migrate at present (${reason}): ${present([meaningOf(reason), remedyOf(reason)]).join(' ')}`,
+      message: `Guest ${vmid} cannot migrate at present (${reason}): ${present([meaningOf(reason), remedyFor({ reason })]).join(' ')}`,
     }));
-}
-
-function remedyOf(reason: string): string | undefined {
-  return new Map(Object.entries(BLOCK_REMEDIES)).get(reason);
 }
 
 /** `isOpening` means that no sentence before these names the guest. */

@@ -26,8 +26,8 @@ const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
     'would move to another CPU vendor or an older Proxmox VE release',
     'would move to another CPU vendor or an older Proxmox VE release',
   ],
-  Rules: ['is held by HA or a rule', 'are held by HA or rules'],
-  NoTarget: ['needs something that no target node has', 'need something that no target node has'],
+  Rules: ['is kept in place by HA or a placement rule', 'are kept in place by HA or placement rules'],
+  NoTarget: ['has no suitable target node', 'have no suitable target node'],
 };
 /** A newer operator may store a reason that this version does not know. */
 const OTHER_PHRASES = ['stays for another reason', 'stay for other reasons'] as const;
@@ -68,9 +68,7 @@ export function summarizeMovability(
     ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
   );
   const lacksTarget = movable > 0 && blocked.some(({ reason }) => reason === 'TargetUnavailable');
-  const ability = lacksTarget
-    ? 'can move, but must wait while their target nodes are unavailable'
-    : 'can move';
+  const ability = lacksTarget ? 'can move once a target node accepts guests again' : 'can move';
   return {
     isFew,
     count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} ${ability}.`,

@@ -6,7 +6,7 @@ import { pendingPlan } from '../policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import type { PlanHeading, PlanView } from './cluster-view.ts';
-import { approvalState, describePause, keptReliefNodes } from './readiness.ts';
+import { approvalState, describePause, keptReliefNodes, readyOf } from './readiness.ts';
 import { storedJob } from './stored-job.ts';
 
 const MAX_NAMED_MIGRATIONS = 3;
@@ -26,7 +26,8 @@ export function planHeading(shown: ShownPlan, now: number): PlanHeading {
   const pending =
     (approvalState(policy) ?? keptReliefNodes(policy)) ? pendingPlan(policyOf(policy), now) : undefined;
   return {
-    state: `Plan ${plan.id} for ${name} ${describeState(shown)}`,
+    subject: `Plan ${plan.id} for ${name}`,
+    state: describeState(shown),
     made: plan.time,
     expires: pending && formatTime(pending.expires),
     effect: describeEffect(shown),
@@ -57,6 +58,7 @@ function describeState({ policy, view, isStale }: ShownPlan): string {
   if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';
   const relieved = keptReliefNodes(policy);
   if (relieved) return `is kept for the window, to relieve ${relieved}`;
+  if (readyOf(policy).status === 'False') return 'is on hold because of the problem above';
   return status.activity === 'DryRun' ? 'is a dry run' : 'is on hold';
 }
 

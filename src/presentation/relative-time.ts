@@ -70,16 +70,16 @@ export function withLocalTimes(message: string, reader: Reader): string {
  * @param reader Adds the local time of the expiry, for a view whose lines have room for it.
  */
 export function describePlanState(
-  { state, made, expires }: PlanHeading,
+  { subject, state, made, expires }: PlanHeading,
   now: number,
   reader?: Reader,
 ): string {
   const age = `made ${formatRoundedDuration(now - Date.parse(made))} ago`;
-  if (expires === undefined) return `${state} (${age}).`;
+  if (expires === undefined) return `${subject} (${age}) ${state}.`;
   const remainingMs = Date.parse(expires) - now;
-  if (remainingMs <= 0) return `${state} (${age}, expired).`;
+  if (remainingMs <= 0) return `${subject} ${state} (${age}, expired).`;
   const time = reader ? `, at ${localTime(expires, reader)}` : '';
-  return `${state} (${age}, expires in ${formatRoundedDuration(remainingMs)}${time}).`;
+  return `${subject} ${state} (${age}, expires in ${formatRoundedDuration(remainingMs)}${time}).`;
 }
 
 /** Gives the local time of the expiry whose distance `describePlanState` gives. Returns undefined if none is ahead. */

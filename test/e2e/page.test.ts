@@ -216,7 +216,7 @@ describe('the web UI, in a real browser,', () => {
 
     it('lets an editor watch a plan appear, approve it, see it run, and stop everything', async () => {
       const { page, faults } = await openAs('editor');
-      await headline(page, 'lab has a plan for you: 1 migration.');
+      await headline(page, 'lab has a plan for you to approve: 1 migration.');
       const opening = (await page.locator('.headline ~ p').allTextContents()).join('\n');
       expect(opening)
         .to.match(

@@ -84,7 +84,7 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
   // A relative path in the configuration file starts at the working directory, so it works only from there.
   const howToNamePolicy =
     sources.file === undefined
-      ? 'name its file with --policy FILE'
+      ? 'pass its file with --policy FILE'
       : `write its absolute path as \`policy: FILE\` ${IN_FILE}`;
   return {
     containersNever,

@@ -172,6 +172,7 @@ function historyLines(
     ...(entry.outcome !== 'Succeeded' && entry.message !== undefined && { error: entry.message }),
   }));
   return explainedLines(entries, view, {
+    hasStarted: true,
     before: [ENDED],
     after: [
       { title: 'TOOK', align: 'right', isOptional: true, cell: durationOf },

@@ -1,10 +1,6 @@
-import { meaningOf } from '../../api/block-reasons.ts';
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { isAboutPermission } from '../../balancing/model/block.ts';
-import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import { descending } from '../../lib/collections.ts';
-import { countOf, describeAlike, present } from '../../lib/text/listing.ts';
-import { asSentence } from '../../lib/text/sentence.ts';
+import { present } from '../../lib/text/listing.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
@@ -16,13 +12,13 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 import { readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
+import { describeBlock, labelOf } from './shared/blocked-guests.ts';
 import { readGuestReports } from './shared/find-guest.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
 import { readVisibleObjects } from './shared/selection.ts';
 import { verdictLines } from './shared/verdict-lines.ts';
 
 const MAX_MIGRATIONS = 12;
-const MAX_TIES = 5;
 
 export const currentPlan = policyCommand({
   name: 'plan',
@@ -30,37 +26,26 @@ export const currentPlan = policyCommand({
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
     const objects = await readVisibleObjects(request);
-    const ties = new Map(
+    const reported = new Map(
       await Promise.all(
-        objects.policies.map(async (policy) => [policy, await describeTies(policy, request)] as const),
+        objects.policies
+          .filter(({ status }) => status?.plan?.blocked?.length)
+          .map(async (policy) => [policy, (await readGuestReports(request, policy)).guests] as const),
       ),
     );
     return outputPerPolicy(objects.policies, request.style, (policy) => ({
-      lines: [
-        ...clusterLines(policy, factsOfPolicy(policy, objects), request),
-        ...(ties.get(policy) ?? []).flatMap((tie) => ['', ...request.wrap(tie)]),
-      ],
+      lines: clusterLines(policy, factsOfPolicy(policy, objects), {
+        ...request,
+        describe: (entry) => describeBlock(entry, reported.get(policy) ?? [], policy, request),
+      }),
       report: { plan: policy.status?.plan ?? null },
     }));
   },
 });
 
-/** Says in a sentence for each cause what ties guests to their nodes. The policy's status only counts those guests. */
-async function describeTies(policy: StoredPolicy, request: PolicyCommandInput): Promise<readonly string[]> {
-  if (!hasTiedGuests(policy)) return [];
-  const tied = (await readGuestReports(request, policy)).guests.filter(
-    ({ reason }) => reason === 'TiedToNode',
-  );
-  const causes = [...Map.groupBy(tied, ({ detail }) => detail)]
-    .sort(descending(([, guests]) => guests.length))
-    .slice(0, MAX_TIES)
-    .flatMap(([detail, guests]) => {
-      const names = guests.map(({ vmid, name = '' }) => vmidAndName({ vmid, name }));
-      return detail === undefined ? [] : asSentence(describeAlike(names, detail, 3));
-    });
-  // The verdict on an exhausted plan has its own advice.
-  const isAdvised = policy.status?.evaluation?.result === 'Exhausted';
-  return present([...causes, !isAdvised && tied.find(({ advice }) => advice)?.advice]);
+interface PlanRequest extends PolicyCommandInput {
+  /** Says why the entry's guests stay, with one text for each cause. */
+  describe(entry: BlockedEntry): readonly string[];
 }
 
 /** Whether the policy's plan counts guests that a tie keeps on their node. */
@@ -68,11 +53,7 @@ export function hasTiedGuests({ status }: StoredPolicy): boolean {
   return status?.plan?.blocked?.some(({ reason }) => reason === 'TiedToNode') === true;
 }
 
-function clusterLines(
-  policy: StoredPolicy,
-  facts: ClusterFacts,
-  request: PolicyCommandInput,
-): readonly string[] {
+function clusterLines(policy: StoredPolicy, facts: ClusterFacts, request: PlanRequest): readonly string[] {
   const plan = policy.status?.plan;
   const view = isPlanOutdated(facts) ? undefined : viewPlan({ policy, maintenances: [] });
   const sections =
@@ -90,18 +71,19 @@ type Sections = readonly (readonly string[])[];
 function planSections(
   shown: { readonly policy: StoredPolicy; readonly plan: PlanStatus; readonly view: PlanView },
   facts: ClusterFacts,
-  request: PolicyCommandInput,
+  request: PlanRequest,
 ): Sections {
   const { policy, plan, view } = shown;
   const { io, style, wrap, commandFor } = request;
   const now = io.clock.now();
   const table = tableViewOf(io, style);
-  const { warnings, activity, isStale } = verdictLines(facts, request, readyRemarks);
+  const { warnings, activity, isStale } = verdictLines(facts, request, { messageOf: readyRemarks });
   const heading = planHeading({ ...shown, name: facts.name, isStale }, now);
   const movability = isStale ? undefined : summarizeMovability(policy.status?.movability);
   const staying = describeStaying(
     listedBlocks(policy, table),
     listsPermissions(policy, table) && movability?.settings,
+    request,
   );
   return [
     warnings,
@@ -120,7 +102,7 @@ function planSections(
 }
 
 /** Shows whether the cluster is balanced, and why the policy plans no migration. */
-function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: PolicyCommandInput): Sections {
+function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: PlanRequest): Sections {
   const { io, style, wrap } = request;
   const { evaluation } = policy.status ?? {};
   const plan = isPlanOutdated(facts) ? undefined : policy.status?.plan;
@@ -140,7 +122,7 @@ function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: Pol
   return [
     ...(view ? [verdict, running, details] : [[...verdict, ...details]]),
     plan ? wrap(`Plan ${plan.id} ${made} and migrates nothing.`) : [],
-    plan ? stayingLines(blocked.map(describeBlock), table) : [],
+    plan ? stayingLines(blocked.flatMap(request.describe), table) : [],
   ];
 }
 
@@ -175,31 +157,14 @@ function migrationLines({ migrations, count }: PlanView, table: TableView): read
 function describeStaying(
   blocked: readonly BlockedEntry[],
   settings: string | false | undefined,
+  { describe }: PlanRequest,
 ): readonly string[] {
-  if (!settings) return blocked.map(describeBlock);
+  if (!settings) return blocked.flatMap(describe);
   const labels = blocked.filter(({ reason }) => isAboutPermission(reason)).map(labelOf);
   return [
-    ...blocked.filter(({ reason }) => !isAboutPermission(reason)).map(describeBlock),
+    ...blocked.filter(({ reason }) => !isAboutPermission(reason)).flatMap(describe),
     labels.length === 0 ? settings : `${labels.join(', ')}: ${settings}`,
   ];
-}
-
-/** The reason speaks of one guest, so the others follow it. */
-function describeBlock({ reason, count, examples: [first, ...rest] = [] }: BlockedEntry): string {
-  const others = count > 1 && first && `The same goes for ${listGuests(rest, count - 1)}.`;
-  const subject = first ? `Guest ${first.vmid}` : countOf(count, 'guest');
-  return present([`${subject} (${reason}): ${meaningOf(reason)}`, others]).join(' ');
-}
-
-function labelOf({ reason, count, examples = [] }: BlockedEntry): string {
-  return `${reason} (${listGuests(examples, count)})`;
-}
-
-function listGuests(examples: readonly { readonly vmid: number }[], count: number): string {
-  const named =
-    examples.length > 0 &&
-    `${examples.length === 1 ? 'guest' : 'guests'} ${examples.map(({ vmid }) => vmid).join(', ')}`;
-  return present([named, count > examples.length && `${count - examples.length} more`]).join(' and ');
 }
 
 function stayingLines(entries: readonly string[], { columns, style }: TableView): readonly string[] {

@@ -1,4 +1,5 @@
 import { isSuspended } from '../../api/suspension.ts';
+import { isAboutPermission } from '../../balancing/model/block.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { isOperatorError, usageError } from '../../lib/errors.ts';
 import {
@@ -166,6 +167,12 @@ function clustersWithoutPolicy(objects: VisibleObjects, request: ViewInput): rea
   });
 }
 
+/** Whether some guests cannot move, and the plan lists guests that no setting frees. */
+function listsBoundGuests({ status: { movability, plan } = {} }: StoredPolicy): boolean {
+  const isListed = plan?.blocked?.some(({ reason }) => !isAboutPermission(reason)) === true;
+  return isListed && movability !== undefined && movability.movable < movability.guests;
+}
+
 function onePolicy(
   policy: StoredPolicy,
   facts: ClusterFacts,
@@ -175,7 +182,11 @@ function onePolicy(
 ): readonly string[] {
   const { io, style, commandFor } = request;
   const now = io.clock.now();
-  const { isStale, verdict, movability, activity } = verdictLines(facts, request);
+  const pointer =
+    listsBoundGuests(policy) && !facts.commands
+      ? `For the reasons, run \`${commandFor('plan', policy)}\`.`
+      : '';
+  const { isStale, verdict, movability, activity } = verdictLines(facts, request, { pointer });
   const outlook = isStale ? undefined : viewPlan(facts)?.outlook;
   const above = [
     `${style('bold', titleOf(policy))}, mode ${policy.spec.mode}${isSuspended(policy) ? `, ${describePause(policy)}` : ''}, strategy ${policy.spec.strategy}`,

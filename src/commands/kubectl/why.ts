@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { isLasting } from '../../balancing/model/block.ts';
+import { isAboutTarget, isLasting } from '../../balancing/model/block.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
 import { type ClusterFacts, factsOfPolicy, type VisibleObjects } from '../../presentation/cluster-facts.ts';
@@ -111,6 +111,7 @@ interface PrintedFact {
 
 /** The maximum number of node names to print for each reason that rules out target nodes. The web UI lists all names. */
 const MAX_NODES = 5;
+const MAX_OBSTACLES = 5;
 
 /** Returns the facts about a guest, most important first. */
 function factsAbout(
@@ -141,13 +142,14 @@ function factsAbout(
 function targetFacts(explanation: GuestExplanation): readonly PrintedFact[] {
   const { reason, possible, possibleLead, uncertainty, obstacles } = explanation;
   const isStuck = possible.length === 0 && uncertainty === undefined;
-  if (isStuck && obstacles.length === 1 && isLasting(reason)) return [];
+  if (isStuck && obstacles.length === 1 && isLasting(reason) && !isAboutTarget(reason)) return [];
   const where = isStuck
     ? 'No other node can take it.'
     : `${possibleLead} ${listAlternatives(possible)}, if enough memory is free.`;
-  const others =
-    obstacles.length === 0 ? '' : ` Ruled out: ${abbreviateList(obstacles.map((each) => each.why))}.`;
-  return [{ kind: 'Target', message: `${uncertainty ?? where}${others}` }];
+  const named = obstacles.slice(0, MAX_OBSTACLES).map((each) => each.why);
+  const rest = obstacles.slice(MAX_OBSTACLES).flatMap(({ nodes }) => nodes);
+  const others = rest.length > 0 && `Also ruled out: ${abbreviateList(rest)}.`;
+  return [{ kind: 'Target', message: present([uncertainty ?? where, ...named, others]).join(' ') }];
 }
 
 function strategyFact({ message, instruction, change }: StrategyAdviceView): PrintedFact {

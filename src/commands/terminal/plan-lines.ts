@@ -31,6 +31,8 @@ interface OwnColumns<T> {
 }
 
 interface OwnSentences<T> {
+  /** Whether the rows have a state or an outcome, for whose cause a bare reason would be taken. */
+  readonly hasStarted: boolean;
   /** Returns a sentence to add to the reason. */
   readonly remark: (item: T) => string | undefined;
   /** Returns a sentence that gets its own line under the row. */
@@ -54,6 +56,7 @@ const INDENT = '    ';
 export function planLines(migrations: readonly MigrationView[], view: TableView): readonly string[] {
   const hasStarted = migrations.some(({ state }) => state !== 'Waiting');
   return explainedLines(migrations, view, {
+    hasStarted,
     after: [MEMORY, hasStarted && { title: 'STATE', cell: ({ state }) => state }],
     remark: ({ type, memory, state }) =>
       type === 'lxc' && state === 'Waiting' && wasRunning({ memory }) ? 'The container restarts.' : undefined,
@@ -69,7 +72,7 @@ export function plannedLines(migrations: readonly PlannedMigration[], view: Tabl
 export function explainedLines<T extends Listed>(
   items: readonly T[],
   { columns, style, isVerbose }: TableView,
-  { remark, footnote, ...own }: OwnColumns<T> & OwnSentences<T>,
+  { remark, footnote, hasStarted, ...own }: OwnColumns<T> & OwnSentences<T>,
 ): readonly string[] {
   const fitted = fittedColumns(items, own, columns);
   const reasonOf = (item: T) =>
@@ -81,6 +84,10 @@ export function explainedLines<T extends Listed>(
         remark(item),
       ]).join(' '),
     );
+  const labelled = (item: T) =>
+    hasStarted && (item.purpose ?? item.reason) && !item.isForecast
+      ? `Why it was planned: ${reasonOf(item)}`
+      : reasonOf(item);
   const under = (texts: readonly (string | false | undefined)[]) =>
     present(texts)
       .filter((text) => text !== '')
@@ -94,9 +101,9 @@ export function explainedLines<T extends Listed>(
   const start = widest(tableOf(items, fitted)) + 2;
   const room = columns - 1 - start;
   if (room < MIN_REASON_WIDTH || items.every((item) => reasonOf(item) === ''))
-    return tableOf(items, fitted, style, (item) => under([reasonOf(item), ...details(item)]));
+    return tableOf(items, fitted, style, (item) => under([labelled(item), ...details(item)]));
   const wrapped = (item: T) => wrapText(reasonOf(item), room);
-  const reason = { title: 'REASON', cell: (item: T) => wrapped(item)[0] ?? '' };
+  const reason = { title: hasStarted ? 'WHY PLANNED' : 'REASON', cell: (item: T) => wrapped(item)[0] ?? '' };
   return tableOf(items, [...fitted, reason], style, (item) => [
     ...wrapped(item)
       .slice(1)

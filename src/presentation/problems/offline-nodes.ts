@@ -6,7 +6,7 @@ import type { ProblemView } from '../cluster-view.ts';
 import { maintainedNames, offlineAtNewerProbe, offlineNames } from '../current-nodes.ts';
 import { reportedGuests } from '../guest-reasons.ts';
 
-const ADVICE = 'Run `pvecm status` on another node.';
+const ADVICE = 'Run `pvecm status` on a node that is online.';
 
 /**
  * Reports nodes that are offline, unless they were drained or rebooted on purpose. Nodes that the probe has counted
@@ -43,7 +43,7 @@ function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts)
   const title =
     names.length === 1
       ? `${names[0]} is offline`
-      : `${names.length} nodes are offline (${abbreviateList(names, 2)})`;
+      : `${names.length} nodes are offline (${abbreviateList(names)})`;
   const problem = { kind: 'NodeDown', severity: 'Critical', title } as const;
   const reported = reportedGuests(reports);
   const guests = reported.guests.filter(({ node, reason }) => names.includes(node) && reason !== 'Template');

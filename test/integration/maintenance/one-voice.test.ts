@@ -216,7 +216,7 @@ describe("the views of a policy's report beside later facts", function () {
     await site.pass(5);
     const { possible, obstacles = [] } = story(site, 100).explanation ?? {};
     expect(possible).to.deep.equal([]);
-    expect(obstacles.map(({ why }) => why)).to.deep.equal(['pve2 is offline', 'pve3 is offline']);
+    expect(obstacles.map(({ why }) => why)).to.deep.equal(['pve2 is offline. The same goes for pve3.']);
     expect(await askPlugin(site, 'why', '100')).to.include('pve2 is offline');
     expect(story(site, 104).explanation?.uncertainty).to.equal(
       'It cannot migrate until pve2 is back online.',

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { ExplainedGuest } from '../../../src/balancing/diagnostics/explained-guests.ts';
+import { BLOCK_REMEDIES } from '../../../src/policy/impasse/block-remedies.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { type GuestSources, tellGuestStory } from '../../../src/presentation/guest-story.ts';
 
@@ -21,10 +22,17 @@ describe('the explanation of why a guest stays', () => {
     ],
     [
       { reason: 'Locked', detail: 'locked (backup)', kubernetesNode: 'worker-1' },
-      'db (104, the Kubernetes node worker-1) stays on pve1: locked (backup).',
+      `db (104, the Kubernetes node worker-1) stays on pve1: locked (backup). ${BLOCK_REMEDIES.Locked}`,
     ],
-    [{ reason: 'Locked', detail: 'locked (backup)' }, 'db (104) stays on pve1: locked (backup).'],
-    [{ reason: 'NotReplicated' }, 'db (104) stays on pve1. It is replicated, but not to any target node.'],
+    [
+      { reason: 'Locked', detail: 'locked (backup)' },
+      `db (104) stays on pve1: locked (backup). ${BLOCK_REMEDIES.Locked}`,
+    ],
+    [{ reason: 'LocalDisk', detail: 'it needs localDisks' }, 'db (104) stays on pve1: it needs localDisks.'],
+    [
+      { reason: 'NotReplicated' },
+      `db (104) stays on pve1. It is replicated, but not to any target node. ${BLOCK_REMEDIES.NotReplicated}`,
+    ],
   ] as const) {
     it(`is: ${why}`, () => {
       expect(explainGuest({ ...GUEST, ...guest }, []).why).to.equal(why);
@@ -44,8 +52,8 @@ describe('the explanation of why a guest stays', () => {
       rules: ["rule 'db'", "HA rule 'apart'"],
       possible: ['pve2'],
       obstacles: [
-        { nodes: ['pve3'], why: 'it is not replicated to this node (pve3)' },
-        { nodes: ['pve4'], why: 'pve4 is offline' },
+        { nodes: ['pve3'], why: 'pve3 is ruled out: it is not replicated to this node.' },
+        { nodes: ['pve4'], why: 'pve4 is offline.' },
       ],
     });
   });
@@ -60,7 +68,7 @@ describe('the explanation of why a guest stays', () => {
     } as const;
     const { why, obstacles } = explainGuest(guest, [{ name: 'pve1' }, { name: 'pve2' }]);
     expect(why).to.include(detail);
-    expect(obstacles).to.deep.equal([{ nodes: ['pve2'], why: 'the same reason (pve2)' }]);
+    expect(obstacles).to.deep.equal([{ nodes: ['pve2'], why: 'pve2 is ruled out for the same reason.' }]);
   });
 
   for (const [reason, kind] of [
@@ -76,19 +84,28 @@ describe('the explanation of why a guest stays', () => {
     });
   }
 
+  it('says once why several nodes accept no guests', () => {
+    const nodes = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, closed: 'is excluded' }));
+    expect(explainGuest(GUEST, nodes).obstacles).to.deep.equal([
+      { nodes: ['pve2', 'pve3'], why: 'pve2 is excluded. The same goes for pve3.' },
+    ]);
+  });
+
   it('says once what keeps it from several nodes', () => {
     const detail = "rule 'm' of the policy keeps it together with other guests, which are not on this node";
     const away = ['pve2', 'pve3', 'pve5'];
     const nodes = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => ({ name }));
     const { possible, obstacles } = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);
     expect(possible).to.deep.equal(['pve4']);
-    expect(obstacles).to.deep.equal([{ nodes: away, why: `${detail} (pve2, pve3, pve5)` }]);
+    expect(obstacles).to.deep.equal([
+      { nodes: away, why: `pve2 is ruled out: ${detail}. The same goes for pve3, pve5.` },
+    ]);
     const [short] = explainGuest(
       { ...GUEST, obstacles: [{ detail, nodes: away }] },
       nodes,
       undefined,
       2,
     ).obstacles;
-    expect(short?.why).to.equal(`${detail} (pve2, pve3 and 1 more)`);
+    expect(short?.why).to.equal(`pve2 is ruled out: ${detail}. The same goes for pve3 and 1 more.`);
   });
 });

@@ -48,12 +48,12 @@ describe('what can move, according to the operator', () => {
     [
       'is in the headline if that is why nothing happens',
       [101, 102, 104, 105],
-      /helps\. Only 1 of 10 running guests can move\.$/,
+      /no migration is planned\. Only 1 of 10 running guests can move\.$/,
     ],
     [
       'is not in the headline while a plan awaits approval',
       [101, 102, 104, 105, 109],
-      /^lab has a plan for you: 1 migration\.$/,
+      /^lab has a plan for you to approve: 1 migration\.$/,
     ],
   ] as const) {
     it(title, async () => {
@@ -95,8 +95,7 @@ describe('what can move, according to the operator', () => {
     const lacksTarget = () =>
       (viewOf(world).blocked ?? []).some(({ reason }) => reason === 'TargetUnavailable');
     expect(await world.run(180 * MINUTE, lacksTarget)).to.equal(true);
-    const sentence =
-      '10 of 10 running guests can move, but must wait while their target nodes are unavailable.';
+    const sentence = '10 of 10 running guests can move once a target node accepts guests again.';
     expect(viewOf(world).movability).to.equal(sentence);
     expect(await outputOf(world, 'status --verbose')).to.include(sentence);
   });

@@ -95,7 +95,7 @@ describe("a migration's purpose", () => {
         server.close(),
       );
       const lines = stdout.split('\n');
-      expect(lines[2]?.trim()).to.match(purpose);
+      expect(lines[2]?.split('Why it was planned: ')[1]).to.match(purpose);
       expect(lines.filter((line) => line.length >= 80)).to.deep.equal([]);
     });
   }

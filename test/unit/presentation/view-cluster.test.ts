@@ -59,18 +59,18 @@ describe('what the web UI reports about a cluster', () => {
     ['Paused', 'lab is not balanced.', { conditions: UNEVEN, activity: 'OutsideWindow' }],
     [
       'Paused',
-      'lab is not balanced, and the strategy Optimize finds no migration that helps.',
+      'lab is not balanced, and no migration is planned.',
       { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
       { strategy: 'Optimize' },
     ],
     [
       'Paused',
-      'lab is not balanced, and the strategy Cslb finds no migration that helps.',
+      'lab is not balanced, and no migration is planned.',
       { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
     ],
     [
       'Working',
-      'lab is being balanced. 1 of 2 guests is on its way.',
+      "lab is being balanced. 1 of the plan's 2 guests is on its way.",
       { conditions: UNEVEN, plan, migrations: [runningEntry(101)] },
     ],
     [
@@ -87,7 +87,7 @@ describe('what the web UI reports about a cluster', () => {
     ],
     [
       'Asking',
-      'lab has a plan for you: 2 migrations.',
+      'lab has a plan for you to approve: 2 migrations.',
       { conditions: UNEVEN, plan, activity: 'AwaitingApproval' },
     ],
     [

@@ -191,5 +191,5 @@ export function reportOf({ metadata }: Pick<KubernetesObject, 'metadata'>, repor
 export function titleOf({ kind, metadata }: Pick<KubernetesObject, 'kind' | 'metadata'>): string {
   return metadata.namespace
     ? `${kind} ${metadata.name} in namespace ${metadata.namespace}`
-    : `${kind} of ${metadata.name}`;
+    : `${kind} of the cluster ${metadata.name}`;
 }

@@ -9,8 +9,12 @@ import { isMaintaining } from '../../../presentation/view-maintenance.ts';
 import { printable } from '../../terminal/table.ts';
 import type { ViewInput } from './policy-command.ts';
 
-/** Returns what `status` and `plan` both say of a cluster. */
-export function verdictLines(facts: ClusterFacts, request: ViewInput, messageOf = readyMessage) {
+/** Returns what `status` and `plan` both say of a cluster. `pointer` is a sentence that follows how many guests can move. */
+export function verdictLines(
+  facts: ClusterFacts,
+  request: ViewInput,
+  { messageOf = readyMessage, pointer = '' } = {},
+) {
   const { io, style, wrap } = request;
   const now = io.clock.now();
   // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared. The
@@ -32,7 +36,7 @@ export function verdictLines(facts: ClusterFacts, request: ViewInput, messageOf 
     : dueNote;
   // A message without a final period ends with a command, which nothing may follow on its line.
   const activity = why.endsWith('.') ? [`${why} ${nextNote}`.trim()] : [why, nextNote].filter(Boolean);
-  const movabilityLines = movability ? wrap(movability) : [];
+  const movabilityLines = movability ? wrap(`${movability} ${pointer}`.trimEnd()) : [];
   const warnings = [
     ...problemLines(problems, request),
     ...summary.warnings.flatMap((text) => wrap(`Warning: ${text}`)).map((line) => style('yellow', line)),

@@ -44,7 +44,9 @@ describe('kubectl cslb plan', () => {
     it(`has three lines above the table of a plan that ${state}, and the rest below`, async () => {
       const { above, below } = await shownPlan(await evaluated(spec));
       expect(above).to.have.lengthOf(3);
-      expect(above[0]).to.match(new RegExp(`^Plan \\S+ for lab ${state} \\(made \\d+s ago`));
+      const age = '\\(made \\d+s ago';
+      const heading = state === 'awaits approval' ? `${state} ${age}` : `${age}\\) ${state}\\.$`;
+      expect(above[0]).to.match(new RegExp(`^Plan \\S+ for lab ${heading}`));
       expect(above[1]).to.match(/^Imbalance: [\d.]+% → [\d.]+% \(tolerance 20%\)$/);
       expect(below)
         .to.include(remark)
@@ -63,7 +65,7 @@ describe('kubectl cslb plan', () => {
       const policy = world.policy();
       const history = (policy.status?.history ?? []).map((entry) => ({ ...entry, outcome }));
       const { above } = await shownPlan(world, { ...policy, status: { ...policy.status, history } });
-      expect(above.join(' ')).to.include(`for lab ${state} (made`);
+      expect(above.join(' ')).to.include(` ago) ${state}.`);
     });
   }
 

@@ -241,7 +241,7 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. Otherwise, it could go to pve3, if enough memory is free. Ruled out: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
+          "db-500 (500) stays on pve1: locked (backup). Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`. Rules that apply to it: rule 'db'. Once it is free to move, it could go to pve3, if enough memory is free. pve2 is ruled out: rule 'db' of the policy does not allow this node. pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
       });
@@ -266,7 +266,7 @@ describe('kubectl cslb', () => {
           .to.include('hostpci0')
           .and.not.include('other node');
         expect((await run('why', '501')).stdout.replaceAll('\n', ' ')).to.include(
-          `No other node can take it. Ruled out: ${detail} (pve2, pve3, pve4).`,
+          `No other node can take it. pve2 is ruled out: ${detail}. The same goes for pve3, pve4.`,
         );
       });
 
@@ -277,7 +277,7 @@ describe('kubectl cslb', () => {
           guests: [{ ...router, reason: 'Excluded', detail: 'excluded by VMID' }],
         });
         expect((await run('why', '500')).stdout.replaceAll('\n', ' ')).to.include(
-          'router (500) stays on pve1: excluded by VMID. Without the exclusion, it could go to pve2 or pve3, if enough memory is free.',
+          'router (500) stays on pve1: excluded by VMID. To allow the move, remove that exclusion. Without the exclusion, it could go to pve2 or pve3, if enough memory is free.',
         );
       });
 
@@ -322,7 +322,7 @@ describe('kubectl cslb', () => {
     server.put(inNamespace('proxmox'));
     const { stdout } = await run('plan');
 
-    expect(stdout).to.include('Plan 1-31fe5a8bf287 for lab awaits approval (made 3m ago).');
+    expect(stdout).to.include('Plan 1-31fe5a8bf287 for lab (made 3m ago) awaits approval.');
     expect(stdout).to.match(
       /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. An\n +HA rule adds qemu\/105 db-log to\n +this migration\.\n/,
     );

@@ -62,7 +62,7 @@ describe('the verdict of kubectl cslb plan', () => {
 
   it('says why a cluster stays imbalanced and what to set, before the figures', async () => {
     expect(await outputOf({ tolerance: '1%' }, 'plan'))
-      .to.match(/^lab is not balanced, and the strategy Optimize finds no migration that helps\./)
+      .to.match(/^lab is not balanced, and no migration is planned\./)
       .and.match(
         /cannot leave .* it is a container .* set `migration.containers: Restart` .* The imbalance of/,
       );

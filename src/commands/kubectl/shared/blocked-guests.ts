@@ -1,0 +1,93 @@
+import { meaningOf } from '../../../api/block-reasons.ts';
+import type { BlockedEntry } from '../../../api/generated/balance-policy.ts';
+import { vmidAndName } from '../../../balancing/model/guest-name.ts';
+import { descending } from '../../../lib/collections.ts';
+import { countOf, present } from '../../../lib/text/listing.ts';
+import { asSentence } from '../../../lib/text/sentence.ts';
+import { type ExplainedGuest, remedyFor } from '../../../presentation/guest-reasons.ts';
+import { withLocalTimes } from '../../../presentation/relative-time.ts';
+import type { StoredPolicy } from '../../../resources/kinds.ts';
+import { readerAt } from '../../terminal/fit-terminal.ts';
+import { printable } from '../../terminal/table.ts';
+import type { ViewInput } from './policy-command.ts';
+
+/** Says why the guests in `status.plan.blocked` stay. The status has only their reason, and GuestReports have the cause. */
+
+const MAX_CAUSES = 5;
+const MAX_NAMED_GUESTS = 3;
+
+/** Returns one text for each reported cause, or else the general meaning of the reason. */
+export function describeBlock(
+  entry: BlockedEntry,
+  reported: readonly ExplainedGuest[],
+  policy: StoredPolicy,
+  { io, commandFor }: ViewInput,
+): readonly string[] {
+  const { reason } = entry;
+  const guests = reported.filter((guest) => guest.reason === reason);
+  const [first] = guests;
+  // The verdict on an exhausted plan has its own advice.
+  const isAdvised = policy.status?.evaluation?.result === 'Exhausted';
+  const remedy = !isAdvised && (guests.find(({ advice }) => advice)?.advice ?? remedyFor(first ?? entry));
+  // A reason that is about targets has no detail, but `why` says what rules out each node.
+  const hasObstacles = first && (first.obstacles.length > 0 || reason === 'TargetUnavailable');
+  const pointer = hasObstacles && `For details, run \`${commandFor(`why ${first.vmid}`, policy)}\`.`;
+  const [text = describeReason(entry), ...others] = describeCauses(guests);
+  return [present([text, remedy, first?.detail === undefined && pointer]).join(' '), ...others].map((each) =>
+    withLocalTimes(printable(each), readerAt(io)),
+  );
+}
+
+/** Describes the most frequent causes of guests that share a reason, and counts the guests with other causes. */
+function describeCauses(guests: readonly ExplainedGuest[]): readonly string[] {
+  const detailed = guests.filter(({ detail }) => detail !== undefined);
+  const groups = [...Map.groupBy(detailed, ({ detail }) => detail).values()].sort(
+    descending(({ length }) => length),
+  );
+  const rest = groups.slice(MAX_CAUSES).flat();
+  return present([
+    ...groups
+      .slice(0, MAX_CAUSES)
+      .map(
+        ([first, ...others]) =>
+          first &&
+          stateForAll(
+            `Guest ${vmidAndName(first)} (${first.reason}): ${first.detail}`,
+            others.slice(0, MAX_NAMED_GUESTS - 1).map(vmidAndName),
+            others.length,
+          ),
+      ),
+    rest[0] &&
+      describeReason({
+        reason: rest[0].reason,
+        count: rest.length,
+        examples: rest.slice(0, MAX_NAMED_GUESTS),
+      }),
+  ]);
+}
+
+interface CountedGuests extends Pick<BlockedEntry, 'reason' | 'count'> {
+  readonly examples?: readonly { readonly vmid: number }[];
+}
+
+function describeReason({ reason, count, examples: [first, ...rest] = [] }: CountedGuests): string {
+  const subject = first ? `Guest ${first.vmid}` : countOf(count, 'guest');
+  const vmids = rest.map(({ vmid }) => vmid);
+  return stateForAll(`${subject} (${reason}): ${meaningOf(reason)}`, vmids, first ? count - 1 : 0);
+}
+
+/** The statement speaks of one guest, so the others follow it. */
+function stateForAll(statement: string, named: readonly (string | number)[], otherCount: number): string {
+  const others = otherCount > 0 && `The same goes for ${listGuests(named, otherCount)}.`;
+  return present([asSentence(statement), others]).join(' ');
+}
+
+export function labelOf({ reason, count, examples = [] }: BlockedEntry): string {
+  const vmids = examples.map(({ vmid }) => vmid);
+  return `${reason} (${listGuests(vmids, count)})`;
+}
+
+function listGuests(named: readonly (string | number)[], count: number): string {
+  const list = named.length > 0 && `${named.length === 1 ? 'guest' : 'guests'} ${named.join(', ')}`;
+  return present([list, count > named.length && `${count - named.length} more`]).join(' and ');
+}

@@ -1,0 +1,112 @@
+import { expect } from 'chai';
+import type { BalancePolicyStatus, BlockedEntry } from '../../../../src/api/generated/balance-policy.ts';
+import type { ReportedGuest } from '../../../../src/api/generated/guest-report.ts';
+import { BLOCK_REMEDIES } from '../../../../src/policy/impasse/block-remedies.ts';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import { startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const LACK = 'this node lacks vmbr1, which it needs';
+
+function reported(vmid: number, reason: string, more: Partial<ReportedGuest> = {}): ReportedGuest {
+  return { vmid, type: 'qemu', name: `vm${vmid}`, node: 'pve1', reason, ...more };
+}
+
+/** Runs a command for an evaluated policy whose plan blocks these guests, and returns its output as one line. */
+async function outputFor(
+  words: string,
+  guests: readonly ReportedGuest[],
+  { hasReport = true, result = 'Imbalanced' } = {},
+): Promise<string> {
+  const world = createPolicyWorld();
+  world.apply('lab', { spec: { mode: 'DryRun' } });
+  await world.run(16_000);
+  const policy = world.policy();
+  const blocked = [...Map.groupBy(guests, ({ reason }) => reason)].map(
+    ([reason, group]): BlockedEntry => ({
+      reason,
+      count: group.length,
+      examples: group.slice(0, 5).map(({ vmid, name = '' }) => ({ vmid, name })),
+    }),
+  );
+  const status = {
+    ...policy.status,
+    plan: { ...policy.status?.plan, blocked },
+    evaluation: { ...policy.status?.evaluation, result },
+    movability: { guests: 20, movable: 19, others: [{ reasons: ['NoTarget'], count: 1 }] },
+  } as BalancePolicyStatus;
+  const server = await startPolicyServer();
+  server.put({ ...policy, status });
+  if (hasReport)
+    server.put({
+      apiVersion: 'pve-cslb.io/v1alpha1',
+      kind: 'GuestReport',
+      metadata: { name: 'lab-0', namespace: 'lab', uid: 'lab-0', resourceVersion: '1' },
+      policy: 'lab',
+      nodes: [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3' }],
+      obstacles: [{ detail: LACK, nodes: ['pve2', 'pve3'] }],
+      guests,
+    });
+  const { stdout } = await runKubectlCslb(server, [...words.split(' '), '--namespace', 'lab'], {
+    clock: { ...world.clock },
+  }).finally(() => server.close());
+  return stdout.replaceAll(/\s+/g, ' ');
+}
+
+describe('kubectl cslb, for guests that cannot migrate,', () => {
+  const EXCLUDED = [
+    reported(901, 'Excluded', { detail: 'excluded by its tag db' }),
+    reported(902, 'Excluded', { detail: 'excluded by VMID' }),
+    reported(903, 'Excluded', { detail: 'excluded by VMID' }),
+  ];
+  const WITHOUT_BRIDGE = [reported(901, 'NetworkMissing', { obstacles: [0] })];
+
+  it('lists each reported cause in the plan, the most frequent first, and the remedy once', async () => {
+    expect(await outputFor('plan', EXCLUDED))
+      .to.include(
+        `Guest 902 vm902 (Excluded): excluded by VMID. The same goes for guest 903 vm903. ${BLOCK_REMEDIES.Excluded} Guest 901 vm901 (Excluded): excluded by its tag db. 19 of`,
+      )
+      .and.not.include('auto-rebalance');
+  });
+
+  it("gives the reason's general meaning if there is no report", async () => {
+    expect(await outputFor('plan', EXCLUDED, { hasReport: false })).to.match(
+      /Guest 901 \(Excluded\): It is excluded .*auto-rebalance.* The same goes for guests 902, 903\./,
+    );
+  });
+
+  it('names the guests whose causes are too many to list', async () => {
+    const guests = [1, 2, 3, 4, 5, 6, 7].map((at) => reported(900 + at, 'Locked', { detail: `lock ${at}` }));
+    expect(await outputFor('plan', guests)).to.match(
+      /lock 5\. Guest 906 \(Locked\): It is locked.* The same goes for guest 907\./,
+    );
+  });
+
+  it('leaves the remedy to the verdict of an exhausted plan', async () => {
+    expect(await outputFor('plan', EXCLUDED, { result: 'Exhausted' }))
+      .to.include('excluded by VMID')
+      .and.not.include(BLOCK_REMEDIES.Excluded);
+  });
+
+  it('shows the end of a wait as a local time', async () => {
+    const guests = [reported(901, 'CoolingDown', { detail: 'in cooldown until 2099-01-01T00:00:00Z' })];
+    expect(await outputFor('plan', guests)).to.match(/in cooldown until \d\d:\d\d /);
+  });
+
+  it('leads from the status to the plan, and from there to what each target lacks', async () => {
+    expect(await outputFor('status', WITHOUT_BRIDGE)).to.include(
+      'run `kubectl cslb plan lab --namespace lab',
+    );
+    expect(await outputFor('plan', WITHOUT_BRIDGE)).to.include(
+      'run `kubectl cslb why 901 lab --namespace lab',
+    );
+    expect(await outputFor('why 901 lab', WITHOUT_BRIDGE)).to.include(
+      `pve2 is ruled out: ${LACK}. The same goes for pve3.`,
+    );
+  });
+
+  it('names no command that would add nothing', async () => {
+    expect(await outputFor('status', [reported(901, 'LocalDisk')])).to.not.include('kubectl cslb plan');
+    expect(await outputFor('plan', [reported(901, 'NoRoom')])).to.not.include('kubectl cslb why');
+  });
+});
