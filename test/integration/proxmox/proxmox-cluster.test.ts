@@ -57,7 +57,7 @@ describe('Proxmox cluster against the simulator', () => {
         missingPrivileges: [],
         proxmoxTime: clock.now(),
       });
-      expect(found.identity).to.match(/^lab\/([0-9A-F]{2}:){31}[0-9A-F]{2}$/);
+      expect(found.identity).to.match(/^lab\/key:[0-9a-f]{32}$/);
       expect(cluster.activeEndpoint).to.equal(simulator.url);
     });
 
