@@ -51,7 +51,7 @@ const [NONE, ROOM, STOPPED, CONFIGURED, CPU] = [
   /^$/,
   /^Lasting: pve2 has committed its free memory to the host/,
   /^Lasting: pve2 has committed its free memory to \S+ \(201\)/,
-  /^Lasting: .*too much memory$/,
+  /^Lasting: it would overcommit the memory of pve2 beyond the limit$/,
   /^Busy: pve2 would need more than/,
 ];
 

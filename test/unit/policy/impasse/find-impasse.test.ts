@@ -66,6 +66,6 @@ describe('the remedy for a node with guests that wait', () => {
 
   it('is the setting for local disks if paused VMs would still need it once resumed', async () => {
     const paused = [100, 101].map((vmid) => vm(vmid, 20, 0, { ...LOCAL, status: 'paused' }));
-    expect(await adviceFor([...paused, ballast(102, 70)])).to.include('Set `migration.localDisks`');
+    expect(await adviceFor([...paused, ballast(102, 70)])).to.include('Set `migration.localDisks: true`');
   });
 });
