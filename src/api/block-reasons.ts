@@ -28,8 +28,7 @@ export const BLOCK_REASONS = {
   HaUnclear: 'Its HA state or rules could not be read.',
   HaState: 'HA is starting, stopping or moving it, or reports an error for it.',
   MovesWithOthers: 'An HA affinity rule ties it to other guests, which cannot all move with it.',
-  OthersFollow:
-    'If it left, an HA rule would make HA move another guest into its place.',
+  OthersFollow: 'If it left, an HA rule would make HA move another guest into its place.',
   HaNodeAffinity: 'An HA rule or group forbids every target node, or would move it back.',
   HaResourceAffinity: 'An HA rule keeps it apart from other guests, and every target node has one of them.',
 
@@ -37,18 +36,17 @@ export const BLOCK_REASONS = {
   KeptTogether: 'A required Affinity rule keeps it with other guests on its node.',
   PinnedElsewhere: 'A required Pin rule forbids every target node.',
   KeptApart: 'A required AntiAffinity rule forbids every target node.',
-  BreaksPreferredRule: 'Moving it would break a preferred rule, and the move is not urgent enough for that.',
-  JoinsControlPlane: 'Moving it would put too many Kubernetes control-plane VMs on one node.',
+  BreaksPreferredRule: 'Moving it would break a preferred rule of the policy, just to even out the load.',
+  JoinsControlPlane: 'Moving it would put too many Kubernetes control-plane VMs on one Proxmox node.',
   RuleUncertain:
     'One of its required rules cannot be checked, because another guest of that rule could not be read.',
   LessEven: 'Moving it would break a required Spread rule.',
-  InNoDomain: 'A required rule works across failure domains, and no target node is listed in `placement.domains`.',
+  InNoDomain: 'A required rule allows only nodes that are in a failure domain, and no target node is in one.',
   FurtherApart: 'A required Affinity rule keeps it with other guests, which run on none of the target nodes.',
 
   // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses passthrough devices of its node.',
-  TiedToNode:
-    'Something expects it on its present node, such as a backup job, a snippet or Terraform.',
+  TiedToNode: 'Something expects it on its present node, such as a backup job, a snippet or Terraform.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
   StorageDisabled: 'One of its disks, perhaps an unused one, is on a disabled or deleted storage.',
   FixedDisk: "It has a local disk that cannot be copied, such as a linked clone or another VMID's volume.",
@@ -60,11 +58,12 @@ export const BLOCK_REASONS = {
   QemuTooOld: 'QEMU on every target node is too old for its machine version.',
   TooFewCpus: 'It has more vCPUs than any target node has CPUs.',
   TooLittleMemory: 'It has more configured memory than any target node has.',
-  HardwareMissing: 'No target node is known to have the pinned CPUs, NUMA nodes or hugepages that it needs.',
+  HardwareMissing:
+    'Its CPU affinity, NUMA or hugepages setting needs hardware that no target node is known to have.',
   NetworkMissing: 'No target node has the network that it needs (bridge, VNet, VLAN and MTU).',
   TargetNotAllowed: "Proxmox's own migration check rejects every target node.",
   TargetUnavailable:
-    'The balancer sends no guests to any of its target nodes for now.',
+    'The nodes that could take it accept no guests for now, for example because they have just booted.',
   Overcommitted: 'It would take every target node above the limit of `placement.overcommit`.',
   NoRoom: 'Its memory would make every target node too full.',
   HardToMigrate:

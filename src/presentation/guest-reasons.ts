@@ -75,7 +75,8 @@ export function explainGuest(
     obstacles: [...byObstacle]
       .flatMap(([phrase, group]) => {
         const names = group.map(({ name }) => name);
-        return phrase === undefined ? [] : { nodes: names, why: describeNodesAlike(names, phrase, maxNamed) };
+        const lead = group[0]?.closed === undefined ? 'The guest cannot go to ' : '';
+        return phrase ? { nodes: names, why: lead + describeNodesAlike(names, phrase, maxNamed) } : [];
       })
       .sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
   };
@@ -85,7 +86,7 @@ export function explainGuest(
 function obstacleAt(node: string, guest: ExplainedGuest): string | undefined {
   const detail = guest.obstacles.find(({ nodes }) => nodes.includes(node))?.detail;
   if (detail === undefined) return undefined;
-  return detail === guest.detail ? 'is ruled out for the same reason' : `is ruled out: ${detail}`;
+  return detail === guest.detail ? 'for the same reason' : `because ${detail}`;
 }
 
 /** Says what ends the reason why a guest stays, unless the reason's details say that themselves. */

@@ -6,7 +6,7 @@ import { countOf, present } from '../lib/text/listing.ts';
 
 /** What follows the number of guests, for one guest and for several. */
 const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
-  Unexamined: ['was not examined', 'were not examined'],
+  Unexamined: ['has not been fully checked yet', 'have not been fully checked yet'],
   Excluded: ['is excluded', 'are excluded'],
   Devices: ['uses passthrough devices', 'use passthrough devices'],
   Volumes: [
@@ -14,8 +14,8 @@ const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
     'have mounts, images or snapshots that cannot move',
   ],
   Backups: [
-    'stays, because a backup job would not cover it on another node',
-    'stay, because a backup job would not cover them on another node',
+    'stays, because a move would take it out of its backup job',
+    'stay, because a move would take them out of their backup jobs',
   ],
   OtherTool: ['is managed by another tool', 'are managed by other tools'],
   Ties: [

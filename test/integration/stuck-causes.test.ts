@@ -372,7 +372,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /The strategy Cslb does not correct that, so switch to Optimize\. Optimize alone would not be enough\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
+      /The strategy Cslb does not correct that, so switch to Optimize\. Besides the switch to Optimize, another change is needed\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });

@@ -55,7 +55,7 @@ export interface ReportedNode {
  */
 export interface ReportedObstacle {
   /**
-   * The reason, such as `it is not replicated to this node`.
+   * The reason, such as `it is not replicated to that node`.
    */
   readonly detail: string;
   /**

@@ -24,7 +24,7 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
     return [
       verdicts.length === 0
         ? `${checked}.`
-        : `${checked}, and the cluster survives these. Of ${countOutcomes(verdicts)}.`,
+        : `${checked}, and the cluster survives these. ${countOutcomes(verdicts)}.`,
       '`cslb check` allows two minutes for all losses, or checks one with `--without`.',
     ].join(' ');
   }
@@ -32,7 +32,7 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
   const otherNames = others.map(({ loss }) => loss.name);
   return present([
     `The cluster survives the loss of ${describeLosses(verdicts.map(({ loss }) => loss))}.`,
-    `Of ${countOutcomes(verdicts)}.`,
+    `${countOutcomes(verdicts)}.`,
     verdicts.some(({ restarts }) => restarts.some(({ by }) => by === 'Admin')) &&
       'Only HA guests restart by themselves.',
     offlineGuests > 0 && `This leaves out ${countOf(offlineGuests, 'guest')} on offline nodes.`,
@@ -67,7 +67,7 @@ function describeOutcome(verdict: LossVerdict): string {
   const caveat = parts.length > 0 ? 'If none does' : answer === 'Unknown' && 'As far as is known';
   return present([
     parts.length > 0 && `Guests on any node hang if they use ${abbreviateList(parts, 3, ' or ')}.`,
-    (known > 0 || guests === 0) && `${caveat ? `${caveat}: of` : 'Of'} ${countOutcomes([verdict])}.`,
+    (known > 0 || guests === 0) && `${caveat ? `${caveat}: ` : ''}${countOutcomes([verdict])}.`,
     guests > known && `The outcome for ${countOf(guests - known, 'unreadable guest')} is unknown.`,
   ]).join(' ');
 }
@@ -77,7 +77,7 @@ export function describeProblem(loss: Loss, problem: FailoverProblem, between?: 
   const { answer, cause, remedy } = problem;
   const doubt =
     cause === 'Search' &&
-    'The check has found no room, but cannot rule it out. To be safe, free or add memory on the other nodes.';
+    'The check found no room, but may have missed some. To be safe, free or add memory on the other nodes.';
   const advice = remedy && `To ${answer === 'No' ? 'fix it' : 'be sure'}, ${remedy}.`;
   return present([describeEffect(loss, problem), between, advice ?? doubt]).join(' ');
 }
@@ -124,11 +124,12 @@ function countOutcomes(verdicts: readonly LossVerdict[]): string {
   // If guests without a place are the only problem, the sentence before has named them.
   const isExplained = verdicts.every(({ waiting, problems }) => waiting.length === 0 && problems.length < 2);
   const fates = present([
-    HA.length > 0 && `HA would restart ${HA.length}`,
-    Admin.length > 0 && `${Admin.length} would have room on another node, but need a manual start`,
-    down > 0 && `${down} ${isUncertain ? 'might' : 'would'} stay down${isExplained ? '' : ` (${why})`}`,
+    HA.length > 0 && `HA would restart ${countOf(HA.length, 'guest')}`,
+    Admin.length > 0 && `${countOf(Admin.length, 'guest')} would fit elsewhere but must be started by hand`,
+    down > 0 &&
+      `${countOf(down, 'guest')} ${isUncertain ? 'might' : 'would'} stay down${isExplained ? '' : ` (${why})`}`,
   ]);
-  return `${countOf(outcomes.size, 'guest')}, ${fates.join(', and ') || 'none is affected'}`;
+  return fates.join(', and ') || 'No guest is affected';
 }
 
 /**

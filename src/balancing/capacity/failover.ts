@@ -230,6 +230,6 @@ function disarmedProblems(model: FailoverModel, loss: Loss): readonly FailoverPr
   if (disarmed.size === 0 || !runningOn(model, loss.nodes).some(({ vmid }) => disarmed.has(vmid))) return [];
   const remedy = 'run `ha-manager crm-command arm-ha`';
   return [
-    { answer: 'No', cause: 'NoRestart', message: 'HA restarts nothing, because it is disarmed', remedy },
+    { answer: 'No', cause: 'NoRestart', message: 'HA restarts nothing, because HA is disarmed', remedy },
   ];
 }

@@ -275,7 +275,7 @@ function obstacleFinder(index: ClusterIndex): (guest: Guest) => readonly Obstacl
     const blocked = online.flatMap((node) => {
       if (node.name === guest.node) return [];
       const block = persistentTargetBlock(guest, node, index, companions);
-      const detail = block ? describeTargetBlock(block, 'this node') : lacking;
+      const detail = block ? describeTargetBlock(block, 'that node') : lacking;
       return detail === undefined ? [] : [[detail, node.name] as const];
     });
     return blocked.length === 0

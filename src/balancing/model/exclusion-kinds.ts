@@ -79,7 +79,7 @@ const EXCLUSION_KINDS = {
   pools: {
     ofGuest: {
       valuesOf: ({ pool }) => (pool ? [pool] : []),
-      describe: (pool) => `its pool ${pool}`,
+      describe: (pool) => `its pool '${pool}'`,
     },
     matches: matchesAnyGlob,
     namesOf: 'pool',

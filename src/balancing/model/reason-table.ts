@@ -60,7 +60,7 @@ export const GUEST_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ until }: { until: string }) =>
-      `an earlier migration went badly, so it does not move for balance until ${until}`,
+      `an earlier migration went badly, so balancing leaves it alone until ${until}`,
   ),
   MovedBack: reason(
     'Passing',
@@ -118,7 +118,7 @@ export const GUEST_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ others }: { others: readonly number[] }) =>
-      `Proxmox HA would move ${guestList(others)} into its place once it has left`,
+      `moving it would make Proxmox HA move ${guestList(others)} too, to the node that it leaves`,
   ),
   /** Moving the guest would break a required rule that is currently satisfied. */
   KeptTogether: reason(
@@ -158,7 +158,7 @@ export const GUEST_REASONS = reasonTable({
   FixedDisk: reason('Lasting', 'Volumes', ({ volume }: { volume: GuestVolume }) =>
     volume.fixed === 'Borrowed'
       ? `guest ${volume.usedBy} uses its ${describeVolume(volume)}, which a migration would remove from their node`
-      : `Proxmox does not copy its ${describeVolume(volume)}, which is ${volume.fixed === 'LinkedClone' ? 'a linked clone' : 'a disk of another VMID'}`,
+      : `Proxmox does not copy the local disk ${describeVolume(volume)}, which is ${volume.fixed === 'LinkedClone' ? 'a linked clone' : 'owned by another VMID'}`,
   ),
   /**
    * `isReplicated` is set if the guest's replication targets have all of its local disks. `longCopy` is set if copies
@@ -242,7 +242,7 @@ export const TARGET_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ rule }: { rule: string }, target) =>
-      `rule '${rule}' of the policy needs a node in placement.domains, and ${target} is not listed there`,
+      `rule '${rule}' of the policy allows only nodes in placement.domains, and ${target} is not listed there`,
   ),
   FurtherApart: reason(
     'Lasting',
@@ -276,7 +276,7 @@ export const TARGET_REASONS = reasonTable({
       { volume: { storage, key }, visible }: { volume: GuestVolume; visible: boolean; isInactive?: true },
       target,
     ) =>
-      `storage ${storage} of its ${key} is ${visible ? `not available on ${target}` : 'disabled, or the user lacks Datastore.Audit on it'}`,
+      `storage '${storage}', which holds its ${key}, is ${visible ? `not available on ${target}` : 'disabled, or the user lacks Datastore.Audit on it'}`,
     ({ visible, isInactive }) => {
       if (!visible) return { nature: 'Passing', group: 'Unexamined' };
       return isInactive && { nature: 'Passing', group: 'Momentary' };
@@ -297,7 +297,7 @@ export const TARGET_REASONS = reasonTable({
   CpuIncompatible: reason(
     'Lasting',
     'NoTarget',
-    ({ why }: { why: string }, target) => `it may not run on the CPU of ${target}: ${why}`,
+    ({ why }: { why: string }, target) => `it might not run on the CPU of ${target} (${why})`,
   ),
   QemuTooOld: reason(
     'Lasting',
@@ -353,7 +353,7 @@ export const TARGET_REASONS = reasonTable({
       if (hidden)
         return `${target} has no room for the pages in ${describeHidingPlaces(hidden)} on top of its memory`;
       if (limit !== undefined) return `it would take ${target} above ${formatPercent(limit)} of its memory`;
-      if (isReserved) return `it would leave ${target} less free memory than placement.reserve asks for`;
+      if (isReserved) return `${target} would have less free memory than placement.reserve asks for`;
       return `${target} has no room for its memory`;
     },
   ),

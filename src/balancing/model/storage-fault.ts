@@ -19,7 +19,7 @@ export function preventsStart({ keys }: StorageFault): boolean {
 export function describeStorageFault(fault: StorageFault, type: Guest['type']): string {
   const [fact, remedy] = STATES[fault.state];
   const disks = abbreviateList(fault.keys);
-  const cause = `storage ${fault.storage} of its ${disks || 'snapshot or pending change'} ${fact}`;
+  const cause = `storage '${fault.storage}', which holds its ${disks || 'snapshot or pending change'}, ${fact}`;
   if (disks === '' || preventsStart(fault))
     return `${cause}: ${remedy}, or remove what is on it from the guest`;
   const removal = `remove ${disks} from ${type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc"}`;
@@ -27,5 +27,5 @@ export function describeStorageFault(fault: StorageFault, type: Guest['type']): 
   const working = `${remedy}, and then remove ${disks} if you no longer need that data`;
   // A storage that is not enabled on this node serves other nodes, so it must not be deleted.
   if (fault.state === 'NotOnNode') return `${cause}: ${working}`;
-  return `${cause}: ${working}; if it no longer works, delete the storage instead, and ${removal}`;
+  return `${cause}: ${working}; if the storage is gone for good, delete its entry in Proxmox instead, and ${removal}`;
 }

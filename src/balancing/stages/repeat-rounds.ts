@@ -127,7 +127,7 @@ function settingsAfter(
   };
 }
 
-const LATER_STEP = 'after earlier moves,';
+const LATER_STEP = 'after the moves planned so far,';
 const BY_ESTIMATE = `${LATER_STEP} it is likely that`;
 
 /** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */

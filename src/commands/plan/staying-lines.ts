@@ -38,7 +38,7 @@ function headingOf({ count }: MovabilitySummary, { guests, movable }: Movability
   const unknown = guests - movable - bound;
   return present([
     count,
-    unknown > 0 && `${unknown} ${unknown === 1 ? 'was' : 'were'} not examined.`,
+    unknown > 0 && `${unknown} ${unknown === 1 ? 'has' : 'have'} not been fully checked.`,
     bound > 0 && bound < guests && `${bound === 1 ? 'This one' : 'These'} cannot:`,
   ]).join(' ');
 }

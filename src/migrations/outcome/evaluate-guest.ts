@@ -202,7 +202,7 @@ function evaluateOnSource(
   if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
-      `HA moved the guest to ${targetNode} and back. Check its HA rules, and whether it can run there.`,
+      `HA moved the guest to ${targetNode} and back. Check the guest's HA rules, and whether it can run on ${targetNode}.`,
     );
   if (sinceRequestMs < HA_PICKUP_TIMEOUT_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))

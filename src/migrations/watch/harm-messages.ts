@@ -99,12 +99,10 @@ export function haResetCommands({
   return [`${command} disabled`, `${command} started`];
 }
 
-/** Returns the message of a history entry whose guest was harmed. It has no advice, because it outlives the harm. */
+/** Returns the message of a history entry whose guest was harmed. It has no command, because it outlives the harm. */
 export function describeOutcome(guest: HarmOnNode): string {
-  return present([
-    `The guest ${describeHarmState(guest, 'pastPhrase')}.`,
-    guest.detail && `It did not start (${guest.detail}).`,
-  ]).join(' ');
+  const cause = guest.detail ? ` It did not start (${guest.detail}).` : '';
+  return `The guest ${describeHarmState(guest, 'pastPhrase')}.${cause} Check whether it still needs repair.`;
 }
 
 /** Returns the sentence that says what has happened to a guest. */

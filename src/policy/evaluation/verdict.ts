@@ -118,7 +118,7 @@ function describeWaitingPlan(
   const isDelayed = delay !== undefined && !approved && !isKept;
   return present([
     isDelayed &&
-      `The plan dates from an earlier evaluation, and is on hold: ${delay.reason}. You can approve it in advance, but it runs only once that hold has ended.`,
+      `The plan is on hold: ${delay.reason}. Even if you approve it, it runs only once that changes.`,
     isDelayed && delay.advice,
     relief,
     describeEstimate(shownPlan),

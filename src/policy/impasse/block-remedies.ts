@@ -15,19 +15,19 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   BusyWithTask: 'Wait until the task has ended.',
   CoolingDown: 'Wait, or shorten `stabilization.guestCooldown`.',
   Settling: 'Wait 25 seconds.',
-  KubernetesNode: 'Find that Node with `kubectl get nodes`. Repair it, or run `kubectl uncordon` for it.',
+  KubernetesNode:
+    'Check `kubectl get nodes`: repair a Node that is not Ready, and uncordon one that is cordoned.',
   NodeUnavailable: 'Check the node.',
-  RefusedByProxmox:
-    "Proxmox's migration dialog shows why. If it names a version, upgrade the target's packages.",
+  RefusedByProxmox: 'Wait until the task that has locked the guest has ended.',
   NotExamined: "If that lasts, check the node and the token's privileges.",
   HaHeld: 'Check `ha-manager status`.',
   HaRebalancing: "Turn off `ha-auto-rebalance` in the datacenter's options, or leave the balancing to HA.",
   HaUnclear: 'If that lasts, check `ha-manager status` and the HA rules.',
   HaState: 'Check `ha-manager status`.',
   MovesWithOthers:
-    'Change the HA rule. Or use the strategy Optimize: unlike Cslb, it moves such a group as a whole, unless a guest of the group is blocked.',
+    'Change the HA rule that ties them together. Or use the strategy Optimize, which moves these guests together if each of them may move.',
   OthersFollow:
-    'Change the HA rule that keeps the two guests apart, or the node affinity of the other guest.',
+    'Change the HA rule that keeps the two guests apart, or the one that draws the second guest to that node.',
   HaNodeAffinity: 'Change the HA rule.',
   HaResourceAffinity: 'Change the HA rule.',
   KeptTogether: 'To allow the move, give the rule `enforcement: Preferred`.',
@@ -35,11 +35,11 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   KeptApart: 'To allow the move, give the rule `enforcement: Preferred`.',
   RuleUncertain: 'Check that other guest and its node in Proxmox.',
   LessEven: "Raise the rule's `maxSkew`.",
-  InNoDomain: 'Add the missing nodes to `placement.domains`.',
+  InNoDomain: 'Add the other nodes to a domain in `placement.domains`.',
   FurtherApart: 'To allow the move, give the rule `enforcement: Preferred`.',
-  BreaksPreferredRule: 'To allow the move, change or remove that rule.',
+  BreaksPreferredRule: 'To allow the move, change or remove that rule in `placement.rules`.',
   JoinsControlPlane:
-    'Add a node for it, or relieve its node by stopping other guests. If no node is short of CPU or memory, you can instead raise the tolerance.',
+    'To allow the move, add a Proxmox node. Or let it stay: stop other guests if its host is overloaded, and otherwise accept the imbalance by raising the tolerance.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove that dependency, or allow the move by listing its kind in `migration.ignoreTies`.',
@@ -56,16 +56,16 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   TooFewCpus: 'Reduce its vCPUs.',
   TooLittleMemory: 'Reduce its memory.',
   HardwareMissing:
-    'Remove that requirement from the VM. If it needs 1 GiB hugepages and other nodes have them, name those nodes in a Pin rule.',
+    'Remove that setting from the VM. If it uses 1 GiB hugepages, you can instead list the nodes that have them in a placement rule of type Pin.',
   NetworkMissing: 'Add what is missing to the network of the other nodes.',
   TargetNotAllowed: "Proxmox's migration dialog shows what to change.",
   TargetUnavailable: 'Wait, or bring another node into service.',
   Overcommitted: 'Shrink guests, or raise `placement.overcommit`.',
   NoRoom: 'Add memory to a target node, or stop guests there.',
   HardToMigrate:
-    'The migration history shows what happened. To skip the wait, fix the cause and clear `status.hardToMigrate` (kubectl needs `--subresource status`).',
+    'The migration history shows what happened. You can just wait. To end the wait sooner, see "Downtime" in the guide to migrations.',
   MovedBack:
-    "Stop that user's tool from moving guests back. Then wait, or clear the policy's `status.movedBack` (kubectl needs `--subresource status`).",
+    "Exclude the guest, or make that user's tool ignore which node a guest is on. The guide to migrations says how to end the wait sooner.",
   LeftLately: 'That wait ends by itself.',
   StorageFull: "Free space on a target's storage.",
   NoGain: 'If that holds for every guest, you can accept the imbalance by raising the tolerance.',

@@ -222,7 +222,7 @@ describe('a container with a shared bind mount', () => {
     const ready = site.maintain(DRAIN);
     await site.pass(8);
     expect(moves(site)).to.deep.equal([]);
-    expect(ready()).to.include('storage nas of its mp0');
+    expect(ready()).to.include("storage 'nas', which holds its mp0");
 
     site.proxmox.control.configureStorage('nas', { unreachable: false });
     await site.pass(12);

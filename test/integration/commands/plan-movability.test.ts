@@ -73,7 +73,7 @@ describe('what can move, according to cslb plan', () => {
       node: `pve${1 + (index % 3)}`,
     }));
     expect(await planOf(guests)).to.include(
-      'Up to 102 of 102 running guests can move. 102 were not examined.',
+      'Up to 102 of 102 running guests can move. 102 have not been fully checked.',
     );
   });
 });

@@ -58,7 +58,7 @@ describe('a storage that a node of the cluster serves', () => {
 
       expect(flat(live.stdout))
         .to.include('pve1 is lost, storage tank is lost with its server, which stops 3 guests')
-        .and.include('1 would stay down');
+        .and.include('1 guest would stay down');
       expect(live.code).to.equal(3);
       expect((await runCslb(['check', '--snapshot', plain])).stdout).to.equal(live.stdout);
       expect(flat((await runCslb(['check', '--snapshot', anonymous])).stdout)).to.match(

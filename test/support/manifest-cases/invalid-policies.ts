@@ -61,7 +61,8 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
   ...['cpu', 'memoryPressure', 'cpuPressure'].map((field) => ({
     title: `relieveAbove.${field} with the strategy Cslb`,
     manifest: policyManifest({ relieveAbove: { memory: '90%', [field]: '90%' } }),
-    refusedWith: 'spec must have the strategy Optimize to set anything but `memory` in `relieveAbove`',
+    refusedWith:
+      'spec must have the strategy Optimize to set `cpu`, `cpuPressure` or `memoryPressure` in `relieveAbove`',
   })),
   {
     title: 'ignoreBelow with the strategy Cslb',

@@ -33,7 +33,7 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   'guests of every kind': {
     ceph: { nameSuffix: '-ssd' },
     guests: [vm(100, 8, { ha }), vm(101, 8, { ha }), vm(200, 8), vm(300, 8, tank)],
-    says: /^Yes: the cluster survives the loss of any one node\. Of 4 guests, HA would restart 2, and 1 would have room on another node, but need a manual start, and 1 would stay down \(1 with local disks\)\. Only HA guests restart by themselves\.$/,
+    says: /^Yes: the cluster survives the loss of any one node\. HA would restart 2 guests, and 1 guest would fit elsewhere but must be started by hand, and 1 guest would stay down \(1 with local disks\)\. Only HA guests restart by themselves\.$/,
   },
   'two nodes': { nodes: nodesOf(64, 64), says: /^No: .*loses its quorum.* add a QDevice\.$/ },
   'two nodes with a QDevice': { nodes: nodesOf(64, 64), cluster: { qdevice: true }, says: /^Yes/ },
@@ -159,7 +159,7 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
         { name: 'scratch', size: 2, minSize: 2 },
       ],
     },
-    says: /^No: .* hang if they use pool scratch\. If none does: of 1 guest, HA would restart 1/,
+    says: /^No: .* hang if they use pool scratch\. If none does: HA would restart 1 guest/,
   },
   'a single metadata server': {
     ceph: { metadataServers: ['pve1'] },
@@ -185,7 +185,7 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   },
   'an unreadable configuration': {
     arrange: failing(/100\/config/),
-    says: /^Unknown: .*\(100\) whose configuration.* As far as is known: of 1 guest, HA would restart 1/,
+    says: /^Unknown: .*\(100\) whose configuration.* As far as is known: HA would restart 1 guest/,
   },
   'a token that sees one pool': {
     users: [
@@ -238,11 +238,11 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   },
   'an HA guest on a local disk': {
     guests: [vm(100, 8, { ha, ...tank }), vm(101, 8)],
-    says: /^No: .*HA moves it to pve2, but it has disks on local storage.* 1 would stay down/,
+    says: /^No: .*HA moves it to pve2, but it has disks on local storage.* 1 guest would stay down/,
   },
   'only local disks': {
     guests: onEach(3, 2, 8, tank),
-    says: /^No: .*nothing restarts.* 2 would stay down \(2 with local disks\)/,
+    says: /^No: .*nothing restarts.* 2 guests would stay down \(2 with local disks\)/,
   },
   'a mapped device on one node': {
     ...equipped(['pve1']),

@@ -29,7 +29,7 @@ describe('cslb check', () => {
     expect([code, stderr]).to.deep.equal([3, '']);
     expect(stdout.split('\n\n').slice(0, 2)).to.deep.equal([
       'No: if a is lost, 2 guests have no place to restart: 112 vm-13 (7.5Gi), 115 vm-16 (7.5Gi). ' +
-        'Of 6 guests, 4 would have room on another node, but need a manual start, and 2 would stay down. ' +
+        '4 guests would fit elsewhere but must be started by hand, and 2 guests would stay down. ' +
         'To fix it, free or add 6Gi on b and 6Gi on c. ' +
         'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
       `LOST  GUESTS  ANSWER  BY HA  BY HAND  DOWN
@@ -66,7 +66,7 @@ c          6  no          0        4     2`,
     for (const [args, code, says] of [
       [['--without', 'b,c'], 3, /^No: if b and c are lost, the cluster loses its quorum.* add a QDevice/],
       [['--domains', '--policy', rooms], 3, /^No: if east is lost, the cluster loses its quorum/],
-      [['--without', 'b,b'], 0, /^Yes: the cluster survives the loss of b\. Of 6 guests/],
+      [['--without', 'b,b'], 0, /^Yes: the cluster survives the loss of b\. 6 guests would fit/],
     ] as const) {
       const found = await run(full, ...room, ...args);
       expect(found.stdout).to.match(says);

@@ -50,7 +50,7 @@ describe('cslb plan', () => {
       [
         'a missing storage',
         { [`${guest}/config`]: config, [`${guest}/migrate`]: { ...precondition, allowed_nodes: undefined } },
-        'storage elsewhere of its scsi0 is disabled, or the user lacks Datastore.Audit on it',
+        "storage 'elsewhere', which holds its scsi0, is disabled, or the user lacks Datastore.Audit on it",
       ],
       [
         'an answer that cannot be read',

@@ -29,16 +29,20 @@ pve03  Target    141  21.2%   37.8%       6
 
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
-qemu/101  vm-101  pve01 → pve02  903.1Mi  Forecast: Even after earlier moves,
-                                          pve01 is busier than the rest.
-qemu/102  vm-102  pve01 → pve02     14Gi  Forecast: Even after earlier moves,
-                                          pve01 is busier than the rest.
-qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: Even after earlier moves,
-                                          pve01 is busier than the rest.
+qemu/101  vm-101  pve01 → pve02  903.1Mi  Expected in a later plan: Even after
+                                          the moves planned so far, pve01 is
+                                          busier than the rest.
+qemu/102  vm-102  pve01 → pve02     14Gi  Expected in a later plan: Even after
+                                          the moves planned so far, pve01 is
+                                          busier than the rest.
+qemu/100  vm-100  pve01 → pve02   29.7Gi  Expected in a later plan: Even after
+                                          the moves planned so far, pve01 is
+                                          busier than the rest.
 
 Strategy: Cslb. The fullest target, pve02, will use 42.0% of its memory.
 
-Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
+Up to 12 of 20 running guests can move. 12 have not been fully checked. These
+cannot:
    - ct-103 (103): it is a container and would have to restart. The same goes
      for ct-105 (105), ct-106 (106) and 4 more.
    - vm-107 (107): excluded by VMID
@@ -71,7 +75,7 @@ Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
     );
     const exhausted = await lastLines('quiet-1008', '0.5%');
     expect(exhausted.at(-1)).to.equal(
-      'Not balanced: imbalance 1.6%, tolerance 0.5%; no suitable migration was found.',
+      'Not balanced: imbalance 1.6%, tolerance 0.5%; found no allowed move that helps.',
     );
     expect(exhausted.slice(exhausted.lastIndexOf('', -3) + 1, -2).join(' ')).to.equal(
       'The best plan would bring the imbalance from 1.6% to 1.2%, which gains 0.4 points, less than ' +

@@ -40,7 +40,7 @@ describe('the explanation of why a guest stays', () => {
   }
 
   it('names the rules, and says of each other node whether the guest could go there', () => {
-    const obstacles = [{ detail: 'it is not replicated to this node', nodes: ['pve3'] }];
+    const obstacles = [{ detail: 'it is not replicated to that node', nodes: ['pve3'] }];
     const nodes = [
       { name: 'pve1' },
       { name: 'pve2' },
@@ -52,7 +52,7 @@ describe('the explanation of why a guest stays', () => {
       rules: ["rule 'db'", "HA rule 'apart'"],
       possible: ['pve2'],
       obstacles: [
-        { nodes: ['pve3'], why: 'pve3 is ruled out: it is not replicated to this node.' },
+        { nodes: ['pve3'], why: 'The guest cannot go to pve3 because it is not replicated to that node.' },
         { nodes: ['pve4'], why: 'pve4 is offline.' },
       ],
     });
@@ -68,7 +68,9 @@ describe('the explanation of why a guest stays', () => {
     } as const;
     const { why, obstacles } = explainGuest(guest, [{ name: 'pve1' }, { name: 'pve2' }]);
     expect(why).to.include(detail);
-    expect(obstacles).to.deep.equal([{ nodes: ['pve2'], why: 'pve2 is ruled out for the same reason.' }]);
+    expect(obstacles).to.deep.equal([
+      { nodes: ['pve2'], why: 'The guest cannot go to pve2 for the same reason.' },
+    ]);
   });
 
   for (const [reason, kind] of [
@@ -92,13 +94,13 @@ describe('the explanation of why a guest stays', () => {
   });
 
   it('says once what keeps it from several nodes', () => {
-    const detail = "rule 'm' of the policy keeps it together with other guests, which are not on this node";
+    const detail = "rule 'm' of the policy keeps it together with other guests, which are not on that node";
     const away = ['pve2', 'pve3', 'pve5'];
     const nodes = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => ({ name }));
     const { possible, obstacles } = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);
     expect(possible).to.deep.equal(['pve4']);
     expect(obstacles).to.deep.equal([
-      { nodes: away, why: `pve2 is ruled out: ${detail}. The same goes for pve3, pve5.` },
+      { nodes: away, why: `The guest cannot go to pve2 because ${detail}. The same goes for pve3, pve5.` },
     ]);
     const [short] = explainGuest(
       { ...GUEST, obstacles: [{ detail, nodes: away }] },
@@ -106,6 +108,8 @@ describe('the explanation of why a guest stays', () => {
       undefined,
       2,
     ).obstacles;
-    expect(short?.why).to.equal(`pve2 is ruled out: ${detail}. The same goes for pve3 and 1 more.`);
+    expect(short?.why).to.equal(
+      `The guest cannot go to pve2 because ${detail}. The same goes for pve3 and 1 more.`,
+    );
   });
 });

@@ -79,7 +79,7 @@ describe('what can move, according to the operator', () => {
       for (const vmid of [100, 101, 102, 103]) proxmox.uncached.add(vmid);
     });
     expect(viewOf(world).movability).to.match(
-      /^At least 6 of 10 running guests can move\. 2 containers need at least .*; 2 were not examined\.$/,
+      /^At least 6 of 10 running guests can move\. 2 containers need at least .*; 2 have not been fully checked yet\.$/,
     );
   });
 

@@ -115,7 +115,7 @@ spec:
                     self.strategy == 'Optimize' || !has(self.relieveAbove) || !has(self.relieveAbove.cpu)
                     && !has(self.relieveAbove.memoryPressure) && !has(self.relieveAbove.cpuPressure)
                   message: >-
-                    must have the strategy Optimize to set anything but `memory` in `relieveAbove`, such as
+                    must have the strategy Optimize to set `cpu`, `cpuPressure` or `memoryPressure` in `relieveAbove`, such as
                     {strategy: Optimize, relieveAbove: {cpu: 90%}}
                 - rule: self.strategy == 'Optimize' || !has(self.load) || !has(self.load.cpuSpeeds)
                   message: >-
@@ -670,7 +670,7 @@ spec:
                               || has(self.guests.names) && size(self.guests.names) > 0
                               || !has(self.guests.vmids) || size(self.guests.vmids) == 0
                               || self.guests.vmids.exists(vmid, vmid != self.guests.vmids[0])
-                            message: "must name at least two guests unless its type is Pin, such as guests: {vmids: [101, 102]}"
+                            message: "must be of type Pin or name at least two guests, such as guests: {vmids: [101, 102]}"
                         properties:
                           name:
                             description: The rule's name.

@@ -90,7 +90,7 @@ spec:
                 required: [detail, nodes]
                 properties:
                   detail:
-                    description: The reason, such as `it is not replicated to this node`.
+                    description: The reason, such as `it is not replicated to that node`.
                     type: string
                     maxLength: 512
                   nodes:

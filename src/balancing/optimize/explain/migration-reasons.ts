@@ -95,7 +95,7 @@ function describeRepair(
 ): string | undefined {
   const { problem } = before;
   const from = problem.nodes[source]?.name;
-  if (detour) return `makes room on ${from} for another guest, and is only a stopover for this one`;
+  if (detour) return `makes room on ${from} for another guest; this guest is planned to move again`;
   if (isMisplaced(before, unit)) {
     const rule = problem.forbiddenBy[unit];
     return rule === undefined ? `${from} is being drained` : `${rule} requires the guest to leave ${from}`;

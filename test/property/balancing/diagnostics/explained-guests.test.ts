@@ -28,7 +28,7 @@ describe('whatever the cluster, the explanation of each guest', () => {
           for (const node of open.filter(({ name }) => name !== guest.node)) {
             const block = targetBlock(guest, node, index, companions);
             const isLasting = block !== undefined && block.kind !== 'NoRoom' && block.kind !== 'StorageFull';
-            const expected = isLasting ? describeTargetBlock(block, 'this node') : undefined;
+            const expected = isLasting ? describeTargetBlock(block, 'that node') : undefined;
             const found = obstacles.find((obstacle) => obstacle.nodes.includes(node.name))?.detail;
             expect(found, `${guest.vmid} to ${node.name}`).to.equal(expected);
           }

@@ -7,7 +7,7 @@ describe('the description of a failover problem', () => {
 
   it('advises more memory if the search has found no answer', () => {
     expect(describeProblem(loss, { ...problem, cause: 'Search' })).to.match(
-      /cannot rule it out\. To be safe, free or add memory on the other nodes\.$/,
+      /may have missed some\. To be safe, free or add memory on the other nodes\.$/,
     );
   });
 

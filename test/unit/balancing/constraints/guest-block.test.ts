@@ -117,15 +117,15 @@ const BLOCKED: readonly (readonly [BlockKind, ...Case])[] = [
     { tags: ['a', 'pinned-1'] },
     { exclusions: { tags: ['pinned-*'] } },
   ],
-  ['Excluded', 'excluded by its pool prod/db', { pool: 'prod/db' }, { exclusions: { pools: ['prod/*'] } }],
+  ['Excluded', "excluded by its pool 'prod/db'", { pool: 'prod/db' }, { exclusions: { pools: ['prod/*'] } }],
   [
     'FixedDisk',
-    'Proxmox does not copy its scsi0 (local:vm-100-disk-0), which is a disk of another VMID',
+    'Proxmox does not copy the local disk scsi0 (local:vm-100-disk-0), which is owned by another VMID',
     { examination: examined({ volumes: [{ ...local, fixed: 'OtherOwner' }] }) },
   ],
   [
     'FixedDisk',
-    'Proxmox does not copy its scsi0 (local:vm-100-disk-0), which is a linked clone',
+    'Proxmox does not copy the local disk scsi0 (local:vm-100-disk-0), which is a linked clone',
     { examination: examined({ volumes: [{ ...local, fixed: 'LinkedClone' }] }) },
     { localDisks: true },
   ],

@@ -72,7 +72,7 @@ const IN_SNAPSHOT = [
 ] as const;
 const UNKNOWN_CPU = [
   'CpuIncompatible',
-  'it may not run on the CPU of pve2: its CPU type is host, and the CPU of its node is not known',
+  'it might not run on the CPU of pve2 (its CPU type is host, and the CPU of its node is not known)',
 ] as const;
 const NO_ROOM = ['NoRoom', 'pve2 has no room for its memory'] as const;
 
@@ -215,22 +215,22 @@ const REFUSED: readonly (readonly [BlockKind, string, Situation])[] = [
   ['NotReplicated', 'it is not replicated to pve2', { guest: { replicationTargets: [] } }],
   [
     'StorageUnavailable',
-    'storage half of its scsi0 is not available on pve2',
+    "storage 'half', which holds its scsi0, is not available on pve2",
     { guest: withVolumes(volume({ storage: 'half' })) },
   ],
   [
     'StorageUnavailable',
-    'storage half of its ide2 is not available on pve2',
+    "storage 'half', which holds its ide2, is not available on pve2",
     { guest: withVolumes(volume({ storage: 'half', key: 'ide2', kind: 'Image' })) },
   ],
   [
     'StorageUnavailable',
-    'storage only1 of its scsi0 is not available on pve2',
+    "storage 'only1', which holds its scsi0, is not available on pve2",
     { guest: withVolumes(volume({ storage: 'only1', local: true })), settings: { localDisks: true } },
   ],
   [
     'StorageUnavailable',
-    'storage hidden of its rootfs is disabled, or the user lacks Datastore.Audit on it',
+    "storage 'hidden', which holds its rootfs, is disabled, or the user lacks Datastore.Audit on it",
     {
       guest: {
         type: 'lxc',
@@ -243,7 +243,7 @@ const REFUSED: readonly (readonly [BlockKind, string, Situation])[] = [
   ],
   [
     'StorageUnavailable',
-    'storage hidden of its scsi0 is disabled, or the user lacks Datastore.Audit on it',
+    "storage 'hidden', which holds its scsi0, is disabled, or the user lacks Datastore.Audit on it",
     { guest: withVolumes(volume({ storage: 'hidden' })) },
   ],
   [
@@ -324,7 +324,7 @@ const REFUSED: readonly (readonly [BlockKind, string, Situation])[] = [
     ([type, missing, traits]) =>
       [
         'CpuIncompatible',
-        `it may not run on the CPU of pve2: its CPU type is ${type}, and it lacks ${missing}`,
+        `it might not run on the CPU of pve2 (its CPU type is ${type}, and it lacks ${missing})`,
         {
           guest: ofCpuType(type, traits),
           source: MODERN,
@@ -346,25 +346,25 @@ const REFUSED: readonly (readonly [BlockKind, string, Situation])[] = [
   ],
   [
     'CpuIncompatible',
-    'it may not run on the CPU of pve2: its CPU type is default, and the two nodes have different CPU models',
+    'it might not run on the CPU of pve2 (its CPU type is default, and the two nodes have different CPU models)',
     { guest: withCpu('Default'), source: ARM, target: { ...ARM, cpuModel: 'Cortex-A76' } },
   ],
   [...NO_ROOM, { guest: needing({ hugepages: 'Any' }), target: { memoryUsedGib: 97 } }],
   [
     'CpuIncompatible',
-    'it may not run on the CPU of pve2: its CPU type is host, and the two nodes have different CPU models',
+    'it might not run on the CPU of pve2 (its CPU type is host, and the two nodes have different CPU models)',
     { guest: host, target: { cpuModel: 'Other' } },
   ],
   [
     'CpuIncompatible',
-    'it may not run on the CPU of pve2: its CPU type is custom-mine, and it lacks avx2',
+    'it might not run on the CPU of pve2 (its CPU type is custom-mine, and it lacks avx2)',
     { guest: custom, target: { cpuFlags: ['aes'] } },
   ],
   [...UNKNOWN_CPU, { guest: host, source: { cpuFlags: [] }, target: { cpuFlags: [] } }],
   [...UNKNOWN_CPU, { guest: host, source: { cpuModel: '' }, target: { cpuModel: '' } }],
   [
     'CpuIncompatible',
-    'it may not run on the CPU of pve2: its architecture is aarch64, and the guest needs x86_64',
+    'it might not run on the CPU of pve2 (its architecture is aarch64, and the guest needs x86_64)',
     { guest: { type: 'lxc' }, target: { architecture: 'aarch64' } },
   ],
   [...NO_ROOM, { target: { memoryUsedBytes: gib(99) + 1 } }],

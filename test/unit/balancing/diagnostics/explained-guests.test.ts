@@ -47,7 +47,7 @@ describe('the explanation of each guest', () => {
       unexamined: true,
       rules: [],
       haRules: [],
-      obstacles: [{ detail: 'it has more vCPUs than this node has CPUs', nodes: ['pve3'] }],
+      obstacles: [{ detail: 'it has more vCPUs than that node has CPUs', nodes: ['pve3'] }],
     });
   });
 
@@ -99,10 +99,10 @@ describe('the explanation of each guest', () => {
       haRules: ['ha-apart'],
       obstacles: [
         {
-          detail: "rule 'db' of the policy keeps it apart from guest 102 on this node",
+          detail: "rule 'db' of the policy keeps it apart from guest 102 on that node",
           nodes: ['pve2'],
         },
-        { detail: "its HA rule 'ha-apart' keeps it apart from guest 103 on this node", nodes: ['pve3'] },
+        { detail: "its HA rule 'ha-apart' keeps it apart from guest 103 on that node", nodes: ['pve3'] },
       ],
     });
   });

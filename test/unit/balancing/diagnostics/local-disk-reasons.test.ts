@@ -80,7 +80,7 @@ describe('the report of a guest with local disks', () => {
   it("names the setting for the replica's node, and the missing replica for the other node", () => {
     expect(explain([local('scsi0')], { replicationTargets: ['pve2'] }).obstacles).to.deep.equal([
       { detail: 'it needs migration.replicatedDisks: true', nodes: ['pve2'] },
-      { detail: 'it is not replicated to this node', nodes: ['pve3'] },
+      { detail: 'it is not replicated to that node', nodes: ['pve3'] },
     ]);
   });
 

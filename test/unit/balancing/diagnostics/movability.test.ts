@@ -117,7 +117,7 @@ describe('what can move on three full nodes', () => {
   it('gives a range, and does not call it few, while guests are not examined', () => {
     expect(summaryOf([vm(), ...times(9, {})])).to.deep.equal({
       isFew: false,
-      text: 'At least 1 of 10 running guests can move. 9 were not examined.',
+      text: 'At least 1 of 10 running guests can move. 9 have not been fully checked yet.',
     });
   });
 

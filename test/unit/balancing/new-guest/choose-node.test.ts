@@ -167,7 +167,7 @@ describe('the node for a new guest', () => {
     };
     const reason = 'its architecture is aarch64, and the guest needs x86_64';
 
-    expect(reasons(choose(cluster, {})).arm).to.equal(`it may not run on the CPU of arm: ${reason}`);
+    expect(reasons(choose(cluster, {})).arm).to.equal(`it might not run on the CPU of arm (${reason})`);
     expect(choose(cluster, { like: vm(104, 'arm', 1) }).best?.name).to.equal('arm');
   });
 
@@ -200,7 +200,7 @@ describe('the node for a new guest', () => {
 
     const shared = choose(cluster, { disk: { storage: 'ceph', bytes: gib(100) } });
     expect(shared.best?.name).to.equal('pve2');
-    expect(reasons(shared).pve1).to.equal('storage ceph of its disk is not available on pve1');
+    expect(reasons(shared).pve1).to.equal("storage 'ceph', which holds its disk, is not available on pve1");
     const local = choose(cluster, { disk: { storage: 'local-lvm', bytes: gib(100) } });
     expect(local.best?.name).to.equal('pve3');
     expect(reasons(local).pve2).to.equal('storage local-lvm of pve2 has no space for its disks');
@@ -283,7 +283,7 @@ describe('the node for a new guest', () => {
     expect(reasons(choice)).to.deep.equal({
       pve1: "its HA rule 'apart' keeps it apart from guest 104 on pve1",
       pve3: 'its machine version 10.1 is newer than the QEMU of pve3 (9.2)',
-      pve4: 'storage ceph of its scsi0 is not available on pve4',
+      pve4: "storage 'ceph', which holds its scsi0, is not available on pve4",
       pve5: "rule 'db' of the policy keeps it apart from guest 105 on pve5",
     });
   });

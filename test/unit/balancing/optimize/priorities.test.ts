@@ -128,7 +128,7 @@ describe('the reserve', () => {
 
     expect(plan.result.kind).to.equal('Exhausted');
     expect(plan.skipped.map(({ reason }) => reason)).to.include(
-      'it would leave pve2 less free memory than placement.reserve asks for',
+      'pve2 would have less free memory than placement.reserve asks for',
     );
   });
 });

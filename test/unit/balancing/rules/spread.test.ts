@@ -155,7 +155,7 @@ describe('an AntiAffinity across domains', () => {
       rules,
     });
     expect(alone.plan.skipped.map(({ vmid, reason }) => `${vmid} ${reason}`)).to.deep.equal([
-      "101 rule 'db' of the policy needs a node in placement.domains, and pve2 is not listed there",
+      "101 rule 'db' of the policy allows only nodes in placement.domains, and pve2 is not listed there",
     ]);
   });
 

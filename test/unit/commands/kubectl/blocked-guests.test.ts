@@ -6,7 +6,7 @@ import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
 
-const LACK = 'this node lacks vmbr1, which it needs';
+const LACK = 'that node lacks vmbr1, which it needs';
 
 function reported(vmid: number, reason: string, more: Partial<ReportedGuest> = {}): ReportedGuest {
   return { vmid, type: 'qemu', name: `vm${vmid}`, node: 'pve1', reason, ...more };
@@ -101,7 +101,7 @@ describe('kubectl cslb, for guests that cannot migrate,', () => {
       'run `kubectl cslb why 901 lab --namespace lab',
     );
     expect(await outputFor('why 901 lab', WITHOUT_BRIDGE)).to.include(
-      `pve2 is ruled out: ${LACK}. The same goes for pve3.`,
+      `The guest cannot go to pve2 because ${LACK}. The same goes for pve3.`,
     );
   });
 

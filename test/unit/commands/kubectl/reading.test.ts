@@ -226,7 +226,7 @@ describe('kubectl cslb', () => {
           { name: 'pve3' },
           { name: 'pve4', offline: true, closed: 'is offline' },
         ],
-        obstacles: [{ detail: "rule 'db' of the policy does not allow this node", nodes: ['pve2'] }],
+        obstacles: [{ detail: "rule 'db' of the policy does not allow that node", nodes: ['pve2'] }],
         guests: [
           {
             ...{ vmid: first, type: 'qemu', name: `db-${first}`, node: 'pve1', reason: 'Locked' },
@@ -241,7 +241,7 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`. Rules that apply to it: rule 'db'. Once it is free to move, it could go to pve3, if enough memory is free. pve2 is ruled out: rule 'db' of the policy does not allow this node. pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
+          "db-500 (500) stays on pve1: locked (backup). Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`. Rules that apply to it: rule 'db'. Once it is free to move, it could go to pve3, if enough memory is free. The guest cannot go to pve2 because rule 'db' of the policy does not allow that node. pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
       });
@@ -266,7 +266,7 @@ describe('kubectl cslb', () => {
           .to.include('hostpci0')
           .and.not.include('other node');
         expect((await run('why', '501')).stdout.replaceAll('\n', ' ')).to.include(
-          `No other node can take it. pve2 is ruled out: ${detail}. The same goes for pve3, pve4.`,
+          `No other node can take it. The guest cannot go to pve2 because ${detail}. The same goes for pve3, pve4.`,
         );
       });
 

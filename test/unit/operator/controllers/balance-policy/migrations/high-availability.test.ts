@@ -89,7 +89,9 @@ describe('the migration of a guest that HA manages', () => {
     world.proxmox.haCourse(100, 'MovesBack');
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
     expect(outcomes(world)).to.deep.equal(['100 Failed']);
-    expect(history(world)[0]?.message).to.match(/HA moved the guest to pve\d and back\. Check its HA rules/);
+    expect(history(world)[0]?.message).to.match(
+      /HA moved the guest to pve\d and back\. Check the guest's HA rules/,
+    );
     expect(world.proxmox.guests.get(100)?.node).to.equal('pve1');
   });
 
