@@ -32,7 +32,9 @@ export function describeBlock(
   // A reason that is about targets has no detail, but `why` says what rules out each node.
   const hasObstacles = first && (first.obstacles.length > 0 || reason === 'TargetUnavailable');
   const pointer = hasObstacles && `For details, run \`${commandFor(`why ${first.vmid}`, policy)}\`.`;
-  const [text = describeReason(entry), ...others] = describeCauses(guests);
+  // Reports are written after the status, one by one, so they may still lack guests that the status counts.
+  const causes = guests.length < entry.count ? [] : describeCauses(guests);
+  const [text = describeReason(entry), ...others] = causes;
   return [present([text, remedy, first?.detail === undefined && pointer]).join(' '), ...others].map((each) =>
     withLocalTimes(printable(each), readerAt(io)),
   );

@@ -16,7 +16,7 @@ function reported(vmid: number, reason: string, more: Partial<ReportedGuest> = {
 async function outputFor(
   words: string,
   guests: readonly ReportedGuest[],
-  { hasReport = true, result = 'Imbalanced' } = {},
+  { hasReport = true, result = 'Imbalanced', reportedGuests = guests } = {},
 ): Promise<string> {
   const world = createPolicyWorld();
   world.apply('lab', { spec: { mode: 'DryRun' } });
@@ -45,7 +45,7 @@ async function outputFor(
       policy: 'lab',
       nodes: [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3' }],
       obstacles: [{ detail: LACK, nodes: ['pve2', 'pve3'] }],
-      guests,
+      guests: reportedGuests,
     });
   const { stdout } = await runKubectlCslb(server, [...words.split(' '), '--namespace', 'lab'], {
     clock: { ...world.clock },
@@ -72,6 +72,12 @@ describe('kubectl cslb, for guests that cannot migrate,', () => {
   it("gives the reason's general meaning if there is no report", async () => {
     expect(await outputFor('plan', EXCLUDED, { hasReport: false })).to.match(
       /Guest 901 \(Excluded\): It is excluded .*auto-rebalance.* The same goes for guests 902, 903\./,
+    );
+  });
+
+  it('names all guests that the status counts if the reports have only some of them', async () => {
+    expect(await outputFor('plan', EXCLUDED, { reportedGuests: EXCLUDED.slice(0, 1) })).to.match(
+      /Guest 901 \(Excluded\): It is excluded .* The same goes for guests 902, 903\./,
     );
   });
 
