@@ -3,7 +3,7 @@ import { REPORT_READ_TIME } from '../api/resource.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
 import { type BlockKind, isAboutPermission } from '../balancing/model/block.ts';
 import { compareNames } from '../balancing/model/order.ts';
-import { describeNodesAlike, listAlternatives, present } from '../lib/text/listing.ts';
+import { abbreviateList, extendToOthers, listAlternatives, present } from '../lib/text/listing.ts';
 import { adviseOnBlock, BLOCK_REMEDIES } from '../policy/impasse/block-remedies.ts';
 import { readReports } from '../resources/report-contents.ts';
 import { coverAllVmids, type ReportFacts } from '../resources/report-coverage.ts';
@@ -76,7 +76,10 @@ export function explainGuest(
       .flatMap(([phrase, group]) => {
         const names = group.map(({ name }) => name);
         const lead = group[0]?.closed === undefined ? 'The guest cannot go to ' : '';
-        return phrase ? { nodes: names, why: lead + describeNodesAlike(names, phrase, maxNamed) } : [];
+        const otherNames = abbreviateList(names.slice(1), maxNamed - 1);
+        return phrase
+          ? { nodes: names, why: extendToOthers(`${lead}${names[0]} ${phrase}`, otherNames) }
+          : [];
       })
       .sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
   };

@@ -179,7 +179,7 @@ function migratingFacts(vmid: number, { migrations }: GuestWork): readonly Guest
       const { source, target, state, maintenance } = entry;
       const owner = maintenance === undefined ? '' : ` for the maintenance ${maintenance}`;
       const progress = present([state, describeProgress(entry)]).join(', ');
-      const meanings: Readonly<Record<string, string>> = {
+      const meanings: Readonly<Partial<Record<typeof state, string>>> = {
         Pending: ' Proxmox has not confirmed the request yet.',
         Queued: ' HA has the request, and starts the migration itself.',
         Overdue: ` It has exceeded its timeout: check its task on ${source}.`,

@@ -27,13 +27,17 @@ export function decidesByUse(settings: Pick<BalanceSettings, 'strategy' | 'minim
   return settings.strategy === 'Cslb' && !followsPveCslb(settings);
 }
 
+function gainOf(before: Imbalance, after: Imbalance): number {
+  return (before.value ?? 0) - (after.value ?? 0);
+}
+
 /** Whether a plan lowers the imbalance by less than `minimumGain`. */
 export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
-  return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - EPSILON;
+  return minimumGain > 0 && gainOf(before, after) < minimumGain - EPSILON;
 }
 
 /** Explains that the best plan gains too little. The message has no final period. */
 export function describeSlightGain(before: Imbalance, after: Imbalance, minimumGain: number): string {
-  const points = Math.max(0, (before.value ?? 0) - (after.value ?? 0)) * 100;
+  const points = Math.max(0, gainOf(before, after)) * 100;
   return `The best plan would bring the imbalance from ${formatPercent(before.value)} to ${formatPercent(after.value)}, which gains ${points.toFixed(1)} points, less than stabilization.minimumGain (${formatPercent(minimumGain)})`;
 }

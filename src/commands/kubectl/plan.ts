@@ -48,11 +48,6 @@ interface PlanRequest extends PolicyCommandInput {
   describe(entry: BlockedEntry): readonly string[];
 }
 
-/** Whether the policy's plan counts guests that a tie keeps on their node. */
-export function hasTiedGuests({ status }: StoredPolicy): boolean {
-  return status?.plan?.blocked?.some(({ reason }) => reason === 'TiedToNode') === true;
-}
-
 function clusterLines(policy: StoredPolicy, facts: ClusterFacts, request: PlanRequest): readonly string[] {
   const plan = policy.status?.plan;
   const view = isPlanOutdated(facts) ? undefined : viewPlan({ policy, maintenances: [] });

@@ -25,17 +25,12 @@ export function describeAlike(
 ): string {
   const stated = `${first}: ${reason}`;
   if (others.length === 0) return stated;
-  return `${asSentence(stated)} The same goes for ${abbreviateList(others, maxItems - 1, separator)}.`;
+  return extendToOthers(stated, abbreviateList(others, maxItems - 1, separator));
 }
 
-/** Says a phrase of the first node, and then names the others: `pve2 is offline. The same goes for pve3, pve4.` */
-export function describeNodesAlike(
-  [first, ...others]: readonly string[],
-  phrase: string,
-  maxItems = MAX_LISTED_ITEMS,
-): string {
-  const rest = others.length > 0 && `The same goes for ${abbreviateList(others, maxItems - 1)}.`;
-  return present([asSentence(`${first} ${phrase}`), rest]).join(' ');
+/** Ends a statement about one item, and adds the list of other items unless it is empty. */
+export function extendToOthers(statement: string, otherItems: string): string {
+  return present([asSentence(statement), otherItems !== '' && `The same goes for ${otherItems}.`]).join(' ');
 }
 
 /** Names alternatives: `pve1, pve2 or pve3`, or `pve1, pve2, pve3, pve4, pve5 or 7 more`. */

@@ -5,7 +5,7 @@ import { acceptsNoGuestsFor, withNoGuestsReason } from '../../balancing/model/un
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { partition } from '../../lib/collections.ts';
-import { present } from '../../lib/text/listing.ts';
+import { extendToOthers } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { UnavailableTarget } from './emptied-nodes.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
@@ -112,8 +112,7 @@ export function describeFailingTargets(
   });
   return [...Map.groupBy(closedNodes, ({ cause }) => cause).values()].map(([first, ...others]) => {
     const labels = others.map(({ label }) => label);
-    const rest = labels.length > 0 && `The same goes for ${labels.join(', ')}.`;
-    return present([`${first?.name} ${first?.reason}.`, rest]).join(' ');
+    return extendToOthers(`${first?.name} ${first?.reason}.`, labels.join(', '));
   });
 }
 

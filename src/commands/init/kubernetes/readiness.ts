@@ -13,7 +13,6 @@ import {
   type StoredCluster,
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
-import { hasTiedGuests } from '../../kubectl/plan.ts';
 import { readGuestReports } from '../../kubectl/shared/find-guest.ts';
 import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
 import { annotate } from '../../kubectl/shared/objects.ts';
@@ -67,6 +66,11 @@ export async function waitForPlan(options: WaitOptions): Promise<StoredPolicy> {
   });
   if (hasTiedGuests(stored)) await waitForReports(options, stored);
   return stored;
+}
+
+/** Whether the policy's plan counts guests that a tie keeps on their node. */
+function hasTiedGuests({ status }: StoredPolicy): boolean {
+  return status?.plan?.blocked?.some(({ reason }) => reason === 'TiedToNode') === true;
 }
 
 const MAX_REPORT_POLLS = 10;

@@ -2,8 +2,7 @@ import { meaningOf } from '../../../api/block-reasons.ts';
 import type { BlockedEntry } from '../../../api/generated/balance-policy.ts';
 import { vmidAndName } from '../../../balancing/model/guest-name.ts';
 import { descending } from '../../../lib/collections.ts';
-import { countOf, present } from '../../../lib/text/listing.ts';
-import { asSentence } from '../../../lib/text/sentence.ts';
+import { countOf, extendToOthers, present } from '../../../lib/text/listing.ts';
 import { type ExplainedGuest, remedyFor } from '../../../presentation/guest-reasons.ts';
 import { withLocalTimes } from '../../../presentation/relative-time.ts';
 import type { StoredPolicy } from '../../../resources/kinds.ts';
@@ -80,8 +79,7 @@ function describeReason({ reason, count, examples: [first, ...rest] = [] }: Coun
 
 /** The statement speaks of one guest, so the others follow it. */
 function stateForAll(statement: string, named: readonly (string | number)[], otherCount: number): string {
-  const others = otherCount > 0 && `The same goes for ${listGuests(named, otherCount)}.`;
-  return present([asSentence(statement), others]).join(' ');
+  return extendToOthers(statement, listGuests(named, otherCount));
 }
 
 export function labelOf({ reason, count, examples = [] }: BlockedEntry): string {
