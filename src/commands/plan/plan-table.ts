@@ -87,7 +87,7 @@ export function verdict(
     return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;
   }
   const { value, tolerance, resources } = plan.imbalance;
-  const emptyPlan = plan.result.kind === 'Exhausted' ? 'found no allowed move that helps' : nothing;
+  const emptyPlan = plan.result.kind === 'Exhausted' ? 'no helpful migration was found' : nothing;
   const withoutMigrations = hasKeptRelief ? 'at most the kept relief would run' : emptyPlan;
   const outlook =
     plan.migrations.length === 0

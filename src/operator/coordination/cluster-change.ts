@@ -29,7 +29,7 @@ export function fateOfRecords(
     'ClusterChanged',
     `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Do one of three things. 1. If the endpoints are wrong, correct them. ` +
       `2. If it is the same cluster, and only its name or CA has changed, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
-      '3. Switching to another cluster erases the history, including which guests had problems. To switch, ' +
+      '3. Switching to another cluster erases the history and the list of harmed guests. To switch, ' +
       `first delete any NodeMaintenance, and then run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`.`,
   );
 }

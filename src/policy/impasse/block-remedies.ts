@@ -18,7 +18,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   KubernetesNode:
     'Check `kubectl get nodes`: repair a Node that is not Ready, and uncordon one that is cordoned.',
   NodeUnavailable: 'Check the node.',
-  RefusedByProxmox: 'Wait until the task that has locked the guest has ended.',
+  RefusedByProxmox: 'Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`.',
   NotExamined: "If that lasts, check the node and the token's privileges.",
   HaHeld: 'Check `ha-manager status`.',
   HaRebalancing: "Turn off `ha-auto-rebalance` in the datacenter's options, or leave the balancing to HA.",

@@ -66,7 +66,7 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       .to.include('keeps a relief of pve1 for its window')
       .and.include(`qemu/${planned[0]} 'vm-${planned[0]}' to pve`)
       .and.include('at most the kept relief would run')
-      .and.not.match(/nothing would be migrated|found no allowed move that helps/);
+      .and.not.match(/nothing would be migrated|no helpful migration was found/);
     expect(await balance('--dry-run')).to.deep.include({ planned, moved: [] });
     expect(await balance())
       .to.deep.include({ planned })

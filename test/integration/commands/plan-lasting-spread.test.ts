@@ -20,7 +20,7 @@ describe('cslb plan for a spread that no placement can end', () => {
   }
 
   it('swaps no equal VMs on Proxmox VE 8', async () => {
-    expect(await plan(equalVms())).to.include('found no allowed move that helps');
+    expect(await plan(equalVms())).to.include('no helpful migration was found');
   });
 
   it('names the one busy VM although the other guests are containers, which may not move', async () => {

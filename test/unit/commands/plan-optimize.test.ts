@@ -89,9 +89,7 @@ describe('cslb plan', () => {
     it('blames no even load for a node that the cluster does not have', async () => {
       const { stdout } = await optimized('100%', { drainNodes: ['pve99'] });
       const text = unwrapped(stdout);
-      expect(text).to.match(
-        / Not as required: spread .*, tolerance 100%; found no allowed move that helps\./,
-      );
+      expect(text).to.match(/ Not as required: spread .*, tolerance 100%; no helpful migration was found\./);
       expect(text).to.contain('drainNodes has nodes that are not in the cluster: pve99.');
     });
 

@@ -75,7 +75,7 @@ Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
     );
     const exhausted = await lastLines('quiet-1008', '0.5%');
     expect(exhausted.at(-1)).to.equal(
-      'Not balanced: imbalance 1.6%, tolerance 0.5%; found no allowed move that helps.',
+      'Not balanced: imbalance 1.6%, tolerance 0.5%; no helpful migration was found.',
     );
     expect(exhausted.slice(exhausted.lastIndexOf('', -3) + 1, -2).join(' ')).to.equal(
       'The best plan would bring the imbalance from 1.6% to 1.2%, which gains 0.4 points, less than ' +
