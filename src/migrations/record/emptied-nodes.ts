@@ -35,10 +35,12 @@ export type UnavailableTarget = {
   readonly reason: string;
 } & (
   | { readonly kind: 'BulkTask'; readonly task: string }
-  | { readonly kind: 'GuestLeaves' | 'TasksUnread' }
-  /** The node is, or may be, switched off every day. That holds up no drain and no required rule. */
-  | { readonly kind: 'OftenOff' | 'OffTimesUnread' }
+  | { readonly kind: 'GuestLeaves'; readonly user: string }
   | { readonly kind: 'GuestHasLeft'; readonly user: string; readonly until: number }
+  | { readonly kind: 'TasksUnread' }
+  /** The node is, or may be, switched off every day. That holds up no drain and no required rule. */
+  | { readonly kind: 'OftenOff'; readonly days: number }
+  | { readonly kind: 'OffTimesUnread' }
 );
 
 export interface Emptying {
@@ -219,7 +221,7 @@ function duringMove(
     );
   if (move === undefined) return undefined;
   const reason = `receives no guests while ${withoutBackticks(move.user)} migrates a guest away from it, and for an hour afterwards`;
-  return { kind: 'GuestLeaves', node, reason };
+  return { kind: 'GuestLeaves', node, user: move.user, reason };
 }
 
 function afterMove(

@@ -4,7 +4,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { acceptsNoGuestsFor, withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { partition } from '../../lib/collections.ts';
+import { indexBy, partition } from '../../lib/collections.ts';
 import { extendToOthers } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { UnavailableTarget } from './emptied-nodes.ts';
@@ -96,24 +96,39 @@ export function withFailingTargets(
   );
 }
 
-/** Says which nodes may not receive guests. Nodes with the same reason, or that one user may be emptying, share a message. */
+/** Says which nodes may not receive guests. Nodes with the same cause share a message. */
 export function describeFailingTargets(
   { nodes }: Pick<Cluster, 'nodes'>,
   unavailableTargets: readonly UnavailableTarget[] = [],
 ): readonly string[] {
-  const emptiedNodes = unavailableTargets.filter((target) => target.kind === 'GuestHasLeft');
+  const targets = indexBy(unavailableTargets, ({ node }) => node);
   const closedNodes = nodes.flatMap((node) => {
     const { name, noGuestsReason: reason } = node;
-    const emptied = emptiedNodes.find(
-      (each) => each.node === name && acceptsNoGuestsFor(node, 'EmptiedOrOftenOff'),
-    );
-    const label = emptied ? `${name} (until ${formatTime(emptied.until)})` : name;
-    return reason === undefined ? [] : { name, reason, label, cause: emptied?.user ?? reason };
+    const target = acceptsNoGuestsFor(node, 'EmptiedOrOftenOff') ? targets.get(name) : undefined;
+    const label = target?.kind === 'GuestHasLeft' ? `${name} (until ${formatTime(target.until)})` : name;
+    return reason === undefined ? [] : { name, reason, label, cause: target && sharedCauseOf(target) };
   });
-  return [...Map.groupBy(closedNodes, ({ cause }) => cause).values()].map(([first, ...others]) => {
+  const groups = Map.groupBy(closedNodes, ({ name, cause }) => cause ?? `Node/${name}`);
+  return [...groups.values()].map(([first, ...others]) => {
     const labels = others.map(({ label }) => label);
     return extendToOthers(`${first?.name} ${first?.reason}.`, labels.join(', '));
   });
+}
+
+/** Names the cause that a node may have in common with others. Returns undefined if its cause is its own. */
+function sharedCauseOf(target: UnavailableTarget): string | undefined {
+  switch (target.kind) {
+    case 'BulkTask':
+      return `BulkTask/${target.task}`;
+    case 'GuestLeaves':
+    case 'GuestHasLeft':
+      return `${target.kind}/${target.user}`;
+    case 'OftenOff':
+      return `OftenOff/${target.days}`;
+    case 'TasksUnread':
+    case 'OffTimesUnread':
+      return undefined;
+  }
 }
 
 /**

@@ -47,7 +47,7 @@ export function oftenOffTargets(
       return { kind: 'OffTimesUnread', node, reason };
     }
     const reason = `receives no guests for balance, because it was off for hours on ${oftenOffNode.days} of the last 7 days while other nodes ran; if that is its routine, add it to exclusions.nodes${wayOut}`;
-    return { kind: 'OftenOff', node, reason };
+    return { kind: 'OftenOff', node, days: oftenOffNode.days, reason };
   });
 }
 

@@ -2,6 +2,10 @@ import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import {
+  type UnavailableTarget,
+  withUnavailableTargets,
+} from '../../../../src/migrations/record/emptied-nodes.ts';
+import {
   avoidedUntil,
   describeFailingTargets,
   stillFailing,
@@ -98,4 +102,37 @@ describe('pve3, which is avoided for 40 minutes after failed migrations from pve
       ).to.deep.equal(unavailableToGuests);
     });
   }
+});
+
+describe('the warnings about nodes that receive no guests', () => {
+  const model = cluster({ nodes: [node('pve1'), node('pve2'), node('pve3')], guests: [] });
+  const warningsFor = (...targets: UnavailableTarget[]) =>
+    describeFailingTargets(withUnavailableTargets(model, targets), targets);
+  const emptied = (name: string, user: string) =>
+    ({ kind: 'GuestHasLeft', node: name, user, until: NOW, reason: `is emptied by ${user}` }) as const;
+  const oftenOff = (name: string, days: number) =>
+    ({ kind: 'OftenOff', node: name, days, reason: `was off on ${days} days` }) as const;
+
+  it('are joined for the nodes that one user may be emptying', () => {
+    expect(
+      warningsFor(emptied('pve1', 'jane'), emptied('pve2', 'joe'), emptied('pve3', 'jane')),
+    ).to.deep.equal([
+      `pve1 is emptied by jane. The same goes for pve3 (until ${formatTime(NOW)}).`,
+      'pve2 is emptied by joe.',
+    ]);
+  });
+
+  it('are joined for the nodes that were off equally often', () => {
+    expect(warningsFor(oftenOff('pve1', 5), oftenOff('pve2', 6), oftenOff('pve3', 5))).to.deep.equal([
+      'pve1 was off on 5 days. The same goes for pve3.',
+      'pve2 was off on 6 days.',
+    ]);
+  });
+
+  it('do not call an emptied node often off because its user has also emptied a node that is', () => {
+    expect(warningsFor(emptied('pve1', 'jane'), emptied('pve2', 'jane'), oftenOff('pve1', 5))).to.deep.equal([
+      'pve1 was off on 5 days.',
+      'pve2 is emptied by jane.',
+    ]);
+  });
 });
