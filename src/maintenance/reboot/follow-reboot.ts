@@ -222,5 +222,5 @@ function describeOldKernel(
   // A command stores its round with `BootedBefore`.
   if (onlyIf === 'BootedBefore')
     return `${fact}. ${adviseOnOldKernel(name)} Then reboot that node without --only-if.`;
-  return `${fact}, so this maintenance stops rebooting it for new kernels. ${adviseOnOldKernel(name)} Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
+  return `${fact}, so this maintenance does not reboot it for that kernel again. ${adviseOnOldKernel(name)} Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
 }

@@ -24,7 +24,7 @@ import { adviseOnNodes, type NodesSource, nodesSourceOf } from '../state/advice.
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { entryOf, inState, MAX_NODES } from '../state/node-entries.ts';
 import { isAllowedOffline } from '../state/offline-nodes.ts';
-import { describeTriedKernel, hasTriedKernel } from '../state/tried-kernels.ts';
+import { describeTriedKernel, hasTriedKernel, hasUntriedKernel } from '../state/tried-kernels.ts';
 
 /** The result of checking which nodes still need maintenance. */
 export interface Candidates {
@@ -175,11 +175,8 @@ export async function isDue(
       );
       return doneTime < (lastOpening(windows, now) ?? 0);
     }
-    case 'KernelOutdated': {
-      const kernels = await readKernels(context, node.name, uptimeSeconds);
-      if (kernels.newest === kernels.running || kernels.newest === node.kernelInstalled) return false;
-      return !bootedOldKernel(node) || kernels.running !== node.kernelAfter;
-    }
+    case 'KernelOutdated':
+      return hasUntriedKernel(await readKernels(context, node.name, uptimeSeconds), node);
   }
 }
 

@@ -11,10 +11,17 @@ function lastKernelReboot(reboots: readonly PastReboot[], node: string): PastReb
   return reboots.find((reboot) => reboot.node === node && reboot.kernelInstalled !== undefined);
 }
 
+/** Whether the node has a newer kernel than it runs, and its last reboot was not for that kernel. */
+export function hasUntriedKernel(
+  { running, newest }: NodeKernels,
+  lastReboot: Pick<PastReboot, 'kernelInstalled'> | undefined,
+): boolean {
+  return newest !== running && newest !== lastReboot?.kernelInstalled;
+}
+
 /** Whether the node runs an older kernel, although it has been rebooted since its newest kernel was installed. */
 export function hasTriedKernel(reboots: readonly PastReboot[], node: string, kernels: NodeKernels): boolean {
-  const triedKernel = lastKernelReboot(reboots, node)?.kernelInstalled;
-  return kernels.running !== kernels.newest && triedKernel === kernels.newest;
+  return kernels.running !== kernels.newest && !hasUntriedKernel(kernels, lastKernelReboot(reboots, node));
 }
 
 /** Returns the reboots that a history keeps. A node's last reboot outlasts newer entries if it has booted an old kernel. */

@@ -65,24 +65,29 @@ describe('a rolling reboot', () => {
     expectNoHarm(world);
   });
 
-  it('stops rebooting a node that booted its old kernel again, until a user retries the node', async () => {
+  it('reboots a node that boots its old kernel again once for each newer kernel, and once more if a user retries it', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.kernels.set('pve4', KERNELS);
     world.proxmox.power.pinned.add('pve4');
     world.maintain();
     expect(await world.run(HOUR, () => stateOf(world, 'pve4') === 'Done')).to.equal(true);
     await world.run(24 * HOUR);
-    world.proxmox.power.kernels.set('pve4', [...KERNELS, '6.17.1-1-pve']);
-    await world.run(24 * HOUR);
     expect(rebooted(world)).to.deep.equal(['pve4']);
     expect(isComplete(world)).to.equal(true);
     const told = 'It booted 6.14.8-1-pve again although 6.14.11-2-pve is installed';
     expect(maintainedNode(world, 'pve4')?.message).to.contain(told);
     expect(world.events.find(({ reason }) => reason === 'NodeDone')?.message).to.contain(told);
+    world.proxmox.power.kernels.set('pve4', [...KERNELS, '6.17.1-1-pve']);
+    await world.run(24 * HOUR);
+    expect(rebooted(world)).to.deep.equal(['pve4', 'pve4']);
+    expect(isComplete(world)).to.equal(true);
+    expect(maintainedNode(world, 'pve4')?.message).to.contain(
+      'although 6.17.1-1-pve is installed, so this maintenance does not reboot it for that kernel again.',
+    );
     world.proxmox.power.pinned.clear();
     world.maintain({}, 'kernel', { [RETRY_NODES]: 'unpinned' });
     await world.run(HOUR);
-    expect(rebooted(world)).to.deep.equal(['pve4', 'pve4']);
+    expect(rebooted(world)).to.deep.equal(['pve4', 'pve4', 'pve4']);
     expect(maintainedNode(world, 'pve4')).to.include({ kernelAfter: '6.17.1-1-pve' });
     expect(maintainedNode(world, 'pve4')).to.not.have.property('message');
   });
