@@ -114,7 +114,10 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const skip = (holder: LockHolder) => reportLocked(holder, options, isDryRun, io);
   if (sharedLock === undefined) return skip('AnyNode');
   const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
-    const { identity, formerIdentities, quorate } = withConfirmedChange(cluster.probe, confirmedChange);
+    const { identity, formerIdentities, evidence, quorate } = withConfirmedChange(
+      cluster.probe,
+      confirmedChange,
+    );
     if (location.kind === 'Shared' && !quorate) throw notQuorate();
     const stateRequest = { cluster: cluster.probe, isDryRun, taker: 'Balance' } as const;
     const state = await openRunState(location, stateRequest, sharedLock, io.env);
@@ -129,6 +132,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
         spec,
         identity,
         formerIdentities,
+        evidence,
         args: options.repeatedArgs,
         isDryRun,
         retriesNodes,

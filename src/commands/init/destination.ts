@@ -5,7 +5,7 @@ import {
   keyOfAuthority,
   nameIn,
   type ProbedIdentity,
-  parseAuthority,
+  parseAuthorities,
 } from '../../proxmox/access/identity.ts';
 
 /**
@@ -63,9 +63,7 @@ export function isCreatedFor(
 
 /** Returns the keys of a bundle's cluster CAs. A company's CA is left out, because it may serve many clusters. */
 function keysOfProxmoxCas(bundle: string): readonly string[] {
-  return bundle
-    .split('-----END CERTIFICATE-----')
-    .flatMap((pem) => parseAuthority(pem) ?? [])
+  return parseAuthorities(bundle)
     .filter(({ subject }) => subject.startsWith('CN=Proxmox Virtual Environment'))
     .map(keyOfAuthority);
 }

@@ -3,12 +3,15 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { descending } from '../../lib/collections.ts';
 import { fieldsOf, parseFields } from '../../lib/fields.ts';
-import { nameIn, type ProbedIdentity } from '../../proxmox/access/identity.ts';
+import { type KnownCluster, nameIn } from '../../proxmox/access/identity.ts';
 import { readIfPresent } from '../files/state-directory.ts';
 
 /** Finds a cluster's state file in a directory. A file keeps its name and its lock when the cluster's identity changes. */
 
-export type StateCluster = Omit<ProbedIdentity, 'identityProven'>;
+export interface StateCluster extends KnownCluster {
+  /** What says whether a file with a certificate's fingerprint is the cluster's. The default is `Name`. */
+  readonly evidence?: 'OwnNode' | 'StoredCa' | 'Name' | undefined;
+}
 
 /** Returns the name of a new state file, such as `balance-lab-0a1b2c3d.json`. */
 export function fileNameOf(identity: string): string {
@@ -21,7 +24,7 @@ export function fileNameOf(identity: string): string {
  */
 export async function findStateFile(
   directory: string,
-  { identity, caFingerprint }: StateCluster,
+  { identity, formerIdentities = [] }: StateCluster,
 ): Promise<string> {
   const ownName = fileNameOf(identity);
   const stemOf = (name: string) => name.replace(/[\da-f]{8}\.json$/, '');
@@ -30,10 +33,10 @@ export async function findStateFile(
   const files = await Promise.all(names.map((name) => describeFile(directory, name)));
   const newestFirst = files.toSorted(descending(({ modifiedAt }) => modifiedAt));
   // A file without a key is named after the fingerprint that the CA had when the file was created.
-  const fingerprintName = fileNameOf(`${nameIn(identity)}/${caFingerprint}`);
+  const knownName = [ownName, ...formerIdentities.map(fileNameOf)].find((name) => names.includes(name));
   const file =
     newestFirst.find((each) => each.identity === identity) ??
-    newestFirst.find(({ name }) => name === ownName || name === fingerprintName) ??
+    newestFirst.find(({ name }) => name === knownName) ??
     newestFirst[0];
   return join(directory, file?.name ?? ownName);
 }

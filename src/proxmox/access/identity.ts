@@ -1,4 +1,5 @@
 import { hash, X509Certificate } from 'node:crypto';
+import { unique } from '../../lib/collections.ts';
 import type { Corosync } from '../responses/cluster.ts';
 import { type BoundReader, type ProxmoxResponse, unlessError } from '../responses/reader.ts';
 import { list, partial, text } from '../responses/schema.ts';
@@ -25,7 +26,10 @@ export interface ClusterIdentity {
    * certificates the PveCluster trusts.
    */
   readonly identityProven: boolean;
-  /** The identities that the cluster may have had as a single node, and one that a user has confirmed. None is proven. */
+  /**
+   * The identities that the cluster may have had as a single node, those with the fingerprint of a certificate of its
+   * CA, and one that a user has confirmed. None is proven.
+   */
   readonly formerIdentities?: readonly string[] | undefined;
 }
 
@@ -81,6 +85,36 @@ export function isIdentityOf(stored: string | undefined, cluster: KnownCluster):
     : identities.includes(stored);
 }
 
+/**
+ * Like `isIdentityOf`, for a record that moves guests. A certificate's fingerprint does not match by its name, because
+ * it may belong to another cluster of that name.
+ */
+export function isCertainIdentityOf(stored: string, cluster: KnownCluster): boolean {
+  return hasFingerprint(stored)
+    ? [cluster.identity, ...(cluster.formerIdentities ?? [])].includes(stored)
+    : isIdentityOf(stored, cluster);
+}
+
+/**
+ * Adds the identities that have the fingerprint of one of the CA's certificates, the present one first.
+ * @param bundle The certificates that the connection trusts. They usually include the CA's from before a renewal.
+ */
+export function withFingerprints<T extends ProbedIdentity>(cluster: T, bundle: string | undefined): T {
+  const { identity, caFingerprint, formerIdentities = [] } = cluster;
+  if (caFingerprint === undefined) return cluster;
+  const fingerprints = [
+    caFingerprint,
+    ...storedAuthorities(cluster, bundle).map((each) => each.fingerprint256),
+  ];
+  const identities = unique(fingerprints).map((fingerprint) => `${nameIn(identity)}/${fingerprint}`);
+  return { ...cluster, formerIdentities: [...formerIdentities, ...identities] };
+}
+
+/** Returns the certificates of a bundle that have the key of the cluster's CA. */
+export function storedAuthorities({ identity }: KnownCluster, bundle = ''): readonly X509Certificate[] {
+  return parseAuthorities(bundle).filter((authority) => keyOfAuthority(authority) === keyIn(identity));
+}
+
 /** Returns the value with which a user confirms a change of identity. It names both, so it covers no later change. */
 export function changeOfIdentity(stored: string, identity: string): string {
   return `${stored},${identity}`;
@@ -99,7 +133,8 @@ export function describeChangeOfIdentity(stored: string, identity: string): stri
   const name = nameIn(identity);
   if (name !== nameIn(stored))
     return `The cluster now reports the name '${name}' instead of '${nameIn(stored)}'`;
-  return `The cluster '${name}' ${keyIn(identity) ? 'has another CA than before' : 'no longer reports its CA'}`;
+  if (!keyIn(identity)) return `The cluster '${name}' no longer reports its CA`;
+  return `The cluster '${name}' has another ${hasFingerprint(stored) ? 'CA certificate' : 'CA'} than before`;
 }
 
 export function nameIn(identity: string): string {
@@ -110,13 +145,21 @@ export function keyIn(identity: string): string | undefined {
   return /\/(key:\w+)$/.exec(identity)?.[1];
 }
 
+function hasFingerprint(identity: string): boolean {
+  return /\/([\dA-F]{2}:){31}[\dA-F]{2}$/.test(identity);
+}
+
 /** Returns the part of an identity that stands for a CA. */
 export function keyOfAuthority({ publicKey }: X509Certificate): string {
   return `key:${hash('sha256', publicKey.export({ type: 'spki', format: 'der' })).slice(0, KEY_DIGITS)}`;
 }
 
+export function parseAuthorities(bundle: string): readonly X509Certificate[] {
+  return bundle.split('-----END CERTIFICATE-----').flatMap((pem) => parseAuthority(pem) ?? []);
+}
+
 /** Returns undefined unless the text is a certificate, because an endpoint that is not Proxmox may send anything. */
-export function parseAuthority(pem: string | undefined): X509Certificate | undefined {
+function parseAuthority(pem: string | undefined): X509Certificate | undefined {
   try {
     const authority = pem === undefined || pem.length > MAX_PEM_LENGTH ? undefined : parsePem(pem);
     // This getter throws if the key is damaged.

@@ -8,6 +8,7 @@ import { guestsOn, openScheduledSite } from '../../support/commands/scheduled-si
 import { fingerprintOf, renamed } from '../../support/released/resumed-cluster.ts';
 
 const MINUTE_MS = 60_000;
+const OTHER_FINGERPRINT = Array.from({ length: 32 }, () => 'AB').join(':');
 
 describe("cslb, after a change of the cluster's CA,", () => {
   const labs = liveLabs();
@@ -34,11 +35,17 @@ describe("cslb, after a change of the cluster's CA,", () => {
       ...site,
       control,
       config,
-      storeFingerprint(): string {
+      storeFingerprint(fingerprint = fingerprintOf(caCertificate)): string {
         const state = readState();
         for (const file of stateFiles()) rmSync(file);
-        return storeUnderFingerprint(state, fingerprintOf(caCertificate));
+        return storeUnderFingerprint(state, fingerprint);
       },
+      /** Makes the commands connect without a stored CA. */
+      forgetCa: () =>
+        writeFileSync(
+          config,
+          readFileSync(config, 'utf8').replace(/^ca_file: .*$/m, 'proxmox_no_verify_ssl: true'),
+        ),
       async rotateCa(): Promise<void> {
         const [, caFile = ''] = /^ca_file: (.*)$/m.exec(readFileSync(config, 'utf8')) ?? [];
         writeFileSync(caFile, await control.rotateCa());
@@ -94,6 +101,43 @@ describe("cslb, after a change of the cluster's CA,", () => {
 
     expect(code, stderr).to.equal(0);
     expect([100, 101].map(site.simulator.cluster.nodeOf)).to.deep.equal(['pve1', 'pve1']);
+  });
+
+  for (const hasCa of [true, false]) {
+    it(`returns no guest by a drain with an unknown fingerprint until it is confirmed, ${hasCa ? 'with' : 'without'} a stored CA`, async () => {
+      const site = await openSite([4, 4]);
+      await site.run(['drain', 'pve1', '--yes']);
+      site.storeFingerprint(OTHER_FINGERPRINT);
+      if (!hasCa) site.forgetCa();
+      const state = readState();
+      const end = () => site.run(['drain', '--end', '--return', '--yes']);
+      const refusal = await end();
+      expect(site.migrationTasks()).to.have.lengthOf(2);
+      expect(readState()).to.deep.equal(state);
+
+      await site.run(printedWords(refusal.stderr, 'cslb balance'));
+      await end();
+      expect([100, 101].map(site.simulator.cluster.nodeOf)).to.deep.equal(['pve1', 'pve1']);
+    });
+
+    it(`${hasCa ? 'refuses' : 'takes'} a mere history with an unknown fingerprint, ${hasCa ? 'with' : 'without'} a stored CA`, async () => {
+      const site = await openSite([4, 4, 4, 4, 4, 4, 4]);
+      site.setMode('Automatic');
+      await site.run(['balance', '--config-file', site.config]);
+      site.storeFingerprint(OTHER_FINGERPRINT);
+      if (!hasCa) site.forgetCa();
+      const { code, stderr } = await site.run(['history']);
+
+      expect(code, stderr).to.equal(hasCa ? 2 : 0);
+    });
+  }
+
+  it('takes its own file after a renewal, and not the newer file of a cluster with the same name', async () => {
+    const site = await stoppedAtHarm();
+    utimesSync(site.storeFingerprint(), 0, 0);
+    storeUnderFingerprint({ ...readState(), status: {}, watch: {} }, OTHER_FINGERPRINT);
+    await site.control.renewCa();
+    await site.expectStop();
   });
 
   it('keeps the name and the first identity of its file, so that nodes with different builds can share it', async () => {
