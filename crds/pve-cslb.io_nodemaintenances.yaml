@@ -1327,6 +1327,10 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 20
+                identity:
+                  description: Operator's bookkeeping. The `status.identity` of the cluster that this status is about.
+                  type: string
+                  maxLength: 160
                 harmCopy:
                   description: >-
                     Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again

@@ -394,6 +394,10 @@ export interface NodeMaintenanceStatus {
   readonly turn?: TurnRecord;
   readonly reboot?: RebootIntent;
   /**
+   * Operator's bookkeeping. The `status.identity` of the cluster that this status is about.
+   */
+  readonly identity?: string;
+  /**
    * Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again if the PveCluster is deleted and created again.
    */
   readonly harmCopy?: string;

@@ -5,6 +5,7 @@ import { shellQuote } from '../../lib/text/shell-quote.ts';
 import {
   changeOfIdentity,
   describeChangeOfIdentity,
+  isCertainIdentityOf,
   isIdentityOf,
   type KnownCluster,
 } from '../../proxmox/access/identity.ts';
@@ -29,22 +30,36 @@ export function fateOfRecords(
     'ClusterChanged',
     `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Do one of three things. 1. If the endpoints are wrong, correct them. ` +
       `2. If it is the same cluster, and only its name or CA has changed, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
-      '3. Switching to another cluster erases the history and the list of harmed guests. To switch, ' +
-      `first delete any NodeMaintenance, and then run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`.`,
+      '3. Switching to another cluster erases the history and the list of harmed guests. ' +
+      `To switch, run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`.`,
   );
 }
 
+/** Whether work of a policy or a maintenance is on the cluster. A status with an identity has passed the stricter check. */
+export function isWorkOn(
+  { status }: StoredPolicy | StoredMaintenance,
+  identity: string,
+  cluster: KnownCluster,
+): boolean {
+  return (status?.identity === undefined ? isCertainIdentityOf : isIdentityOf)(identity, cluster);
+}
+
 /**
- * Rejects a migration or a reboot that began on another cluster, because it can be followed only there.
+ * Rejects a migration or a maintenance that began on another cluster, because it can be followed only there.
  * @param work The work's identity, and a clause that says what is going on.
  * @throws OperatorError `ClusterChanged`
  */
 export function rejectForeignWork(
-  { kind, metadata: { namespace }, spec }: StoredPolicy | StoredMaintenance,
+  owner: StoredPolicy | StoredMaintenance,
   work: { readonly identity: string; readonly clause: string },
   cluster: KnownCluster,
 ): void {
-  if (isIdentityOf(work.identity, cluster)) return;
+  if (isWorkOn(owner, work.identity, cluster)) return;
+  const {
+    kind,
+    metadata: { namespace },
+    spec,
+  } = owner;
   const { name } = spec.clusterRef;
   const command = answerCommand(
     { namespace, name },

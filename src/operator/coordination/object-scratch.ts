@@ -18,6 +18,8 @@ export interface Situation {
 export interface ObjectScratch extends PolicyScratch {
   /** The reason and message of the last failure reported in an Event. */
   announcedFailure?: string | undefined;
+  /** The physical cluster that the status was last found to be about. Each write of the status includes it. */
+  identity?: string;
   readonly reports: ReportCache;
   /** The situation in which a policy's status was last evaluated or refreshed. */
   reportedSituation?: Situation;
@@ -31,6 +33,13 @@ export interface ObjectScratch extends PolicyScratch {
   loadsReadAt?: number | undefined;
   /** The nodes that were above `relieveAbove.memory` then. */
   fullNodes?: readonly string[] | undefined;
+}
+
+export function withIdentity<S extends { readonly identity?: string }>(
+  status: S,
+  { identity }: Pick<ObjectScratch, 'identity'>,
+): S {
+  return identity === undefined ? status : { ...status, identity };
 }
 
 export type ObjectScratches = ReturnType<typeof createObjectScratches>;

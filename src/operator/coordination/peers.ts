@@ -58,8 +58,12 @@ export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSou
     status?.migrations?.filter((entry) => isHome(metadata, entry)) ?? [];
   const isPeer = (object: Peer) => {
     const state = source.directory.get(clusterKeyOf(object));
-    const isOnCluster =
-      (state?.kind === 'Ready' && isHome(object.metadata, state)) || entriesOf(object).length > 0;
+    // A status that is still about the PveCluster's former cluster says nothing about this one.
+    const isConnected =
+      state?.kind === 'Ready' &&
+      isHome(object.metadata, state) &&
+      isIdentityOf(object.status?.identity ?? state.identity, state);
+    const isOnCluster = isConnected || entriesOf(object).length > 0;
     // This test runs for every object several times per reconcile, so it builds keys last.
     return isOnCluster && peerKey(object) !== peerKey(own);
   };

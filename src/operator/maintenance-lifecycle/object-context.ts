@@ -20,6 +20,7 @@ import { compareAge } from '../coordination/cluster-locks.ts';
 import { announceDecisions } from '../coordination/decision-events.ts';
 import type { FoundCluster } from '../coordination/find-cluster.ts';
 import { heldNodes } from '../coordination/held-nodes.ts';
+import { withIdentity } from '../coordination/object-scratch.ts';
 import { migrationsOf, peerKey, peersOf } from '../coordination/peers.ts';
 import { withKubernetesNodes } from '../kubernetes-nodes/discovery/guest-roles.ts';
 import { checkpointOf, isStalledDeletion } from './checkpoint.ts';
@@ -38,10 +39,12 @@ export function objectContext(
   const { clock, graceSignal, maintenanceScratches, checkpoints } = services;
   const key = objectKey(object);
   const scratch = maintenanceScratches.of(key);
+  const runScratch = services.scratches.of(object);
   const record = createStatusRecord(services, context, {
     kind: NODE_MAINTENANCES,
     object,
-    beforeWrite: (status, current) => withSuspension(withHomesForObject(status), current, clock.now()),
+    beforeWrite: (status, current) =>
+      withSuspension(withIdentity(withHomesForObject(status), runScratch), current, clock.now()),
     onWritten: (before, stored) => announceDecisions(before, stored, services.events, context.logger),
     scratch: {
       restore: (status: NodeMaintenanceStatus) =>

@@ -4,11 +4,13 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
+import { fieldsOf } from '../../../src/lib/fields.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
   PVE_CLUSTERS,
   type StoredCluster,
+  type StoredPolicy,
 } from '../../../src/resources/kinds.ts';
 import { type AdviceWorld, NAMESPACE, openAdviceWorld } from '../../support/advice/advice-world.ts';
 import { TWO_HOT_NODES } from '../../support/advice/clusters.ts';
@@ -33,6 +35,21 @@ const MAINTENANCE: Target = [NODE_MAINTENANCES, 'kernel'];
 const ONE_AT_A_TIME = { migration: { concurrency: { total: 1 } } };
 
 const migrationsOn = ({ cluster }: Simulator) => cluster.tasks().filter(({ source }) => source).length;
+
+const writesTo = (simulator: Simulator) => simulator.requests().filter(({ method }) => method !== 'GET');
+
+/** Returns a cluster named `lab`, with a VM and a container on each node. */
+function threeNodes(): ScenarioDocument {
+  const guests = [1, 2, 3].flatMap((at) => [
+    vm(100 * at, `pve${at}`, 4),
+    container(100 * at + 1, `pve${at}`, 2, ON_ZFS),
+  ]);
+  const acl = [{ path: '/', privileges: MAINTENANCE_PRIVILEGES }];
+  const users = [
+    { name: 'balancer@pve', acl, tokens: [{ id: 'maintainer', secret: MAINTAINER_TOKEN.secret, acl }] },
+  ];
+  return ordinaryCluster(guests, { users });
+}
 
 function withViews(world: AdviceWorld) {
   const condition = (target: Target, type: 'Ready' | 'Stalled' | 'Complete') =>
@@ -66,6 +83,12 @@ function withViews(world: AdviceWorld) {
       const names = new Map([[status().identity ?? '', `lab/${fingerprintOf(caCertificate)}`]]);
       for (const { kind } of [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES])
         for (const object of world.api.all(kind)) world.api.put(renamed(object, names));
+      // Those builds have no identity in the status of a policy or a maintenance.
+      for (const { kind } of [BALANCE_POLICIES, NODE_MAINTENANCES])
+        for (const object of world.api.all(kind)) {
+          const { identity: _, ...rest } = fieldsOf(fieldsOf(object).status);
+          world.api.put({ ...object, ...{ status: rest } });
+        }
     },
     /** Creates the PveCluster again while no operator runs, so that only the owners' records are left. */
     async recreateCluster() {
@@ -123,15 +146,7 @@ describe("a change of the cluster's CA or endpoints", () => {
 
   /** Returns a world whose first node has just begun to reboot, with its container shut down. */
   async function inReboot(): Promise<World> {
-    const guests = [1, 2, 3].flatMap((at) => [
-      vm(100 * at, `pve${at}`, 4),
-      container(100 * at + 1, `pve${at}`, 2, ON_ZFS),
-    ]);
-    const acl = [{ path: '/', privileges: MAINTENANCE_PRIVILEGES }];
-    const users = [
-      { name: 'balancer@pve', acl, tokens: [{ id: 'maintainer', secret: MAINTAINER_TOKEN.secret, acl }] },
-    ];
-    const world = await open(ordinaryCluster(guests, { users }));
+    const world = await open(threeNodes());
     await world.addMaintenance({
       nodes: ['pve2', 'pve3'],
       onlyIf: 'Always',
@@ -261,5 +276,88 @@ describe("a change of the cluster's CA or endpoints", () => {
 
     expect(world.records().harmedGuests).to.deep.equal(records.harmedGuests);
     expect(migrationsOn(world.simulator())).to.equal(1);
+  });
+
+  it('does not go on with a reboot from before our upgrade on another cluster of the same name', async () => {
+    const world = await inReboot();
+    const other = await world.addSimulator({ scenario: threeNodes() });
+    world.storeFingerprints();
+    await world.pointAt(other);
+    world.startOperator();
+    await world.minutes(10);
+
+    expect(world.stalledReason(MAINTENANCE)).to.equal('ClusterChanged');
+    expect(writesTo(other)).to.deep.equal([]);
+  });
+
+  /** The ways to give the PveCluster another cluster. */
+  const SWITCHES: Readonly<Record<string, (world: World, other: Simulator) => Promise<void>>> = {
+    async 'is switched to another cluster'(world, other) {
+      await world.pointAt(other);
+      await world.follow(CLUSTER, 'other-cluster');
+    },
+    async 'is created again for another cluster'(world, other) {
+      await world.recreateCluster();
+      await world.pointAt(other);
+      world.startOperator();
+    },
+  };
+
+  for (const [title, switchTo] of Object.entries(SWITCHES)) {
+    it(`stalls a drain until it is deleted, if its PveCluster ${title}`, async () => {
+      const world = await open(threeNodes());
+      await world.addMaintenance({
+        action: 'Drain',
+        nodes: ['pve2'],
+        migration: { containers: 'Restart', localDisks: true },
+      });
+      expect(
+        await world.minutes(10, () => migrationsOn(world.simulator()) > 0),
+        world.condition(MAINTENANCE, 'Ready')?.message,
+      ).to.equal(true);
+      await world.minutes(3);
+      const other = await world.addSimulator({ scenario: threeNodes() });
+      await switchTo(world, other);
+      await world.minutes(10);
+
+      expect(writesTo(other)).to.deep.equal([]);
+      expect(world.condition(MAINTENANCE, 'Stalled')?.message).to.include('delete this NodeMaintenance');
+    });
+
+    it(`sends no guest to a former guest's home, if the PveCluster ${title}`, async () => {
+      const world = await open(threeNodes());
+      await world.addPolicy({ strategy: 'Optimize' });
+      await world.minutes(1);
+      const other = await world.addSimulator({ scenario: threeNodes() });
+      world.killOperator();
+      const policy = world.read(...POLICY) as StoredPolicy;
+      const displaced = [{ vmid: 200, home: 'pve1', ties: ['BackupJob'], maintenanceUid: 'deleted' }];
+      world.api.put({ ...policy, ...{ status: { ...policy.status, displaced } } });
+      await world.pointAt(other);
+      world.startOperator();
+      await switchTo(world, other);
+      await world.minutes(10);
+      if (world.stalledReason(POLICY) !== undefined) await world.follow(POLICY, 'other-cluster');
+      await world.minutes(10);
+
+      expect(writesTo(other)).to.deep.equal([]);
+      expect(world.condition(POLICY, 'Ready')).to.include({ status: 'True' });
+    });
+  }
+
+  it('does not let the approval of a former plan migrate on another cluster', async () => {
+    const world = await open(proxmoxDocument('lab'));
+    await world.addPolicy({ mode: 'Approve' });
+    await world.minutes(2);
+    const { id = expect.fail('There is no plan.') } =
+      (world.read(...POLICY) as StoredPolicy).status?.plan ?? {};
+    const other = await world.addSimulator({ scenario: proxmoxDocument('lab') });
+    await world.pointAt(other);
+    await world.patch(...POLICY, { metadata: { annotations: { 'pve-cslb.io/approve': id } } });
+    await world.follow(CLUSTER, 'other-cluster');
+    await world.minutes(10);
+
+    expect(writesTo(other)).to.deep.equal([]);
+    expect(world.condition(POLICY, 'Ready')).to.include({ reason: 'AwaitingApproval' });
   });
 });

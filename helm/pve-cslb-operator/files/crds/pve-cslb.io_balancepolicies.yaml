@@ -983,6 +983,10 @@ spec:
                     Operator's bookkeeping. Identifies the specs of the last `ExclusionNotShared` Event.
                   type: string
                   maxLength: 12
+                identity:
+                  description: Operator's bookkeeping. The `status.identity` of the cluster that this status is about.
+                  type: string
+                  maxLength: 160
                 harmCopy:
                   description: >-
                     Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again

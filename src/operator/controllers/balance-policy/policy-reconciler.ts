@@ -22,6 +22,7 @@ import { peerKeyOf } from '../../coordination/peers.ts';
 import { withObserver } from '../shared/migration-observer.ts';
 import { confirmSuspension, runReconcile } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
+import { adoptCluster } from './adopt-cluster.ts';
 import { checkExclusionsAfterEvaluation, checkExclusionsDuringRun } from './exclusion-warning.ts';
 import { markCurrent, refreshIfOutdated, refreshWhileStalled } from './outdated-status.ts';
 import { createPolicyContext, type PolicyContext } from './policy-context.ts';
@@ -86,6 +87,7 @@ export async function reconcilePolicy(
       await storeMissingDigest(record);
       const cluster = findCluster(record.object, clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
+      await adoptCluster(reconcile, cluster);
       return await runSteps(createPolicyContext(services, reconcile, cluster, ended));
     },
     fail: (error) => reportFailure(reconcile, error),

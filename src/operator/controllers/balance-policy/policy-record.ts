@@ -12,7 +12,7 @@ import {
 import { policyOf } from '../../../resources/stored-policy.ts';
 import { withSuspension } from '../../../resources/suspension-status.ts';
 import { announceDecisions } from '../../coordination/decision-events.ts';
-import type { ObjectScratch } from '../../coordination/object-scratch.ts';
+import { type ObjectScratch, withIdentity } from '../../coordination/object-scratch.ts';
 import type { Services } from '../shared/services.ts';
 
 export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
@@ -20,7 +20,7 @@ export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & Pol
 /** Returns a record that restores removed migrations, and adds the derived fields to each write. */
 export function createPolicyRecord(
   policy: StoredPolicy,
-  scratch: Pick<ObjectScratch, 'inFlight'>,
+  scratch: Pick<ObjectScratch, 'inFlight' | 'identity'>,
   services: RecordServices & Pick<Services, 'events'>,
   context: ReconcileContext,
 ): PolicyRecord {
@@ -45,7 +45,7 @@ export function createPolicyRecord(
       // An approval that is removed and given again has to be accepted again.
       const approval = acceptedApproval === policyOf(object).requests.approval && acceptedApproval;
       const status = withSuspension(
-        { ...derivedStatus, ...(approval && { acceptedApproval: approval }) },
+        { ...withIdentity(derivedStatus, scratch), ...(approval && { acceptedApproval: approval }) },
         object,
         now,
       );

@@ -72,7 +72,8 @@ export async function reconcileMaintenance(
         (reboots && isClusterGone ? clusterOfReboot(record.object, options.clusters) : undefined) ??
         findCluster(record.object, options.clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
-      rejectForeignReboot(record.object, cluster);
+      rejectForeignMaintenance(record.object, cluster);
+      runScratch.identity = cluster.identity;
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
       // A read of a harmed guest that fails must not keep a reboot from being followed.
       if (!reboots && !cluster.notReady)
@@ -123,13 +124,15 @@ function rejectUnknownAction({ spec: { action } }: StoredMaintenance): void {
   throw new OperatorError('InvalidSpec', message);
 }
 
-function rejectForeignReboot(maintenance: StoredMaintenance, cluster: FoundCluster): void {
+function rejectForeignMaintenance(maintenance: StoredMaintenance, cluster: FoundCluster): void {
   const { status = {} } = maintenance;
-  const node = rebootingNode(status);
-  if (!node || !status.reboot) return;
-  rejectForeignWork(
-    maintenance,
-    { identity: status.reboot.identity, clause: `${node.name} reboots` },
-    cluster,
-  );
+  const { identity, reboot } = status;
+  if (reboot && hasOpenReboot(status))
+    rejectForeignWork(
+      maintenance,
+      { identity: reboot.identity, clause: `the reboot of ${reboot.node} began` },
+      cluster,
+    );
+  if (identity !== undefined)
+    rejectForeignWork(maintenance, { identity, clause: 'this maintenance began' }, cluster);
 }

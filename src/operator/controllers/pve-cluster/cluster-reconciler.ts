@@ -20,7 +20,7 @@ import type { Logger } from '../../../lib/logger.ts';
 import { isLongWait } from '../../../lib/long-wait.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { CLEARED_HISTORY } from '../../../migrations/record/cluster-history.ts';
-import { withConfirmedChange } from '../../../proxmox/access/identity.ts';
+import { withConfirmedChange, withFingerprints } from '../../../proxmox/access/identity.ts';
 import { MissingPrivilegesError } from '../../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../../resources/kinds.ts';
@@ -171,7 +171,7 @@ async function probe(
   const owned = { ...connection, requestTimeoutMs, tenant: cluster.metadata.namespace };
   const proxmox = await services.connections.open(key, owned, request);
   const probe = withConfirmedChange(
-    await proxmox.probe(signal),
+    withFingerprints(await proxmox.probe(signal), connection.caCertificates),
     cluster.metadata.annotations?.[SAME_CLUSTER],
   );
   const { identity, identityProven, formerIdentities, version, guests, missingPrivileges, offlineNodes } =

@@ -49,4 +49,16 @@ describe("a policy's migration", () => {
   it('stalls the policy on another cluster, and the message has the confirmation', () => {
     expect(follow('lab/key:aa')).to.throw(`same-cluster=${CHANGE}`);
   });
+
+  const fingerprinted = `lab/${Array.from({ length: 32 }, () => 'AB').join(':')}`;
+
+  it('stalls the policy if it names an unknown certificate', () => {
+    expect(follow(fingerprinted)).to.throw('has another CA certificate than before');
+  });
+
+  it('is followed after a renewal, once the status has the identity of the cluster', () => {
+    const policy = { ...policyWith({}), status: PROBED };
+    const work = { identity: fingerprinted, clause: 'guest 101 is migrating' };
+    expect(() => rejectForeignWork(policy, work, PROBED)).to.not.throw();
+  });
 });
