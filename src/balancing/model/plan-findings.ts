@@ -1,6 +1,6 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { abbreviateList, extendToOthers, present } from '../../lib/text/listing.ts';
 import type { Guest } from './cluster.ts';
 
 /** What a plan has found out about a load that it leaves as it is. */
@@ -105,10 +105,10 @@ function describeDominant(guests: readonly DominantGuest[]): readonly string[] {
   if (first === undefined) return [];
   const used = `${formatPercent(first.usedShare)} of the ${first.resource === 'cpu' ? 'CPU' : 'memory'} of ${first.node}`;
   const further = others.map(
-    (guest) => `${describeNamedGuest(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
+    (guest) => `guest ${describeNamedGuest(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
   );
-  const also = others.length === 0 ? '' : ` The same goes for guest ${further.join(' and guest ')}.`;
-  return [`Guest ${describeNamedGuest(first)} alone uses ${used}, which makes the load uneven.${also}`];
+  const finding = `Guest ${describeNamedGuest(first)} alone uses ${used}, which makes the load uneven.`;
+  return [extendToOthers(finding, further.join(' and '))];
 }
 
 function describeNamedGuest({ vmid, name }: NamedGuest): string {

@@ -13,6 +13,7 @@ import { evidentState } from '../outcome/guest-state.ts';
 import { movedBytes, movedGuests } from '../record/companions.ts';
 import { allEntriesInFlight } from '../record/in-flight.ts';
 import { wasRunning } from '../record/migration-record.ts';
+import { createLookContext } from './guest-finding.ts';
 import { readTargetLoss } from './lost-target.ts';
 import { trustIn } from './node-trust.ts';
 import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from './watch-record.ts';
@@ -62,10 +63,10 @@ function describeDoubtedTarget({ vmid, target }: Pick<WatchedGuest, 'vmid' | 'ta
 }
 
 /** Asks the target of a failed migration, which the watch has not looked at yet. */
-async function readIsTargetInDoubt({ proxmox, signal }: DoubtContext, guest: WatchedGuest): Promise<boolean> {
+async function readIsTargetInDoubt(context: DoubtContext, guest: WatchedGuest): Promise<boolean> {
   if (causeOf(guest) !== 'FailedMigration') return false;
-  const lookContext = { proxmox, signal, readInventory: () => proxmox.readInventory(signal) };
-  return (await readTargetLoss(lookContext, guest, await proxmox.readTime(signal))) !== undefined;
+  const now = await context.proxmox.readTime(context.signal);
+  return (await readTargetLoss(createLookContext(context), guest, now)) !== undefined;
 }
 
 /** Whether the guest may be down, locked or missing. Its node is asked, because the cluster's statistics lag. */
