@@ -1,6 +1,10 @@
 import { expect } from 'chai';
 import type { PastReboot } from '../../../src/api/generated/pve-cluster.ts';
-import { hasTriedKernel, keptReboots } from '../../../src/maintenance/state/tried-kernels.ts';
+import {
+  hasTriedKernel,
+  hasUntriedKernel,
+  keptReboots,
+} from '../../../src/maintenance/state/tried-kernels.ts';
 
 function reboot(node: string, kernel: string, kernelInstalled?: string): PastReboot {
   const times = { startTime: '2027-01-01T00:00:00Z', endTime: '2027-01-01T00:10:00Z' };
@@ -27,6 +31,10 @@ describe('a node that runs the kernel 1 and has the kernel 2 installed', () => {
     it(`has ${hasTried ? '' : 'not '}tried the new kernel if ${situation}`, () => {
       expect(hasTriedKernel(reboots, 'pve1', { running: '1', newest: '2' })).to.equal(hasTried);
     });
+
+  it('has no untried kernel once it runs the new one, even without a recorded reboot', () => {
+    expect(hasUntriedKernel({ running: '2', newest: '2' }, undefined)).to.equal(false);
+  });
 
   it('is not reported any more once it runs the new kernel', () => {
     expect(hasTriedKernel([reboot('pve1', '1', '2')], 'pve1', { running: '2', newest: '2' })).to.equal(false);

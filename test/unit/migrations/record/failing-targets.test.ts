@@ -129,6 +129,16 @@ describe('the warnings about nodes that receive no guests', () => {
     ]);
   });
 
+  it('name only the failures of a node that has also been emptied', () => {
+    const targets = [emptied('pve1', 'jane'), emptied('pve2', 'jane')];
+    const failingTargets = [{ node: 'pve1', since: formatTime(NOW), failures: 2 }];
+    const closedCluster = withFailingTargets(withUnavailableTargets(model, targets), failingTargets, NOW);
+    expect(describeFailingTargets(closedCluster, targets)).to.deep.equal([
+      'pve1 receives no guests until 2026-07-01T00:10:00Z, because the last 2 migrations to it failed.',
+      'pve2 is emptied by jane.',
+    ]);
+  });
+
   it('do not call an emptied node often off because its user has also emptied a node that is', () => {
     expect(warningsFor(emptied('pve1', 'jane'), emptied('pve2', 'jane'), oftenOff('pve1', 5))).to.deep.equal([
       'pve1 was off on 5 days.',
