@@ -42,7 +42,7 @@ export const BLOCK_REASONS = {
     'One of its required rules cannot be checked, because another guest of that rule could not be read.',
   LessEven: 'Moving it would break a required Spread rule.',
   InNoDomain: 'A required rule allows only nodes that are in a failure domain, and no target node is in one.',
-  FurtherApart: 'A required Affinity rule keeps it with other guests, which run on none of the target nodes.',
+  FurtherApart: 'Moving it would separate it from other guests of a required Affinity rule.',
 
   // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses passthrough devices of its node.',
@@ -69,7 +69,7 @@ export const BLOCK_REASONS = {
   HardToMigrate:
     'An earlier migration did not converge, paused it for too long or may have harmed it, so balancing leaves it alone for 30 days.',
   MovedBack: 'Another Proxmox user keeps moving guests back, so balancing leaves it alone for seven days.',
-  LeftLately: 'It could only go back to a node that it left less than 24 hours ago.',
+  LeftLately: 'It left its only possible target less than 24 hours ago, and may not move back so soon.',
   StorageFull: 'No target node has space for its local disks.',
   NoGain: 'Moving it would not improve the balance.',
 } as const;

@@ -1,6 +1,11 @@
 import type { ErrorOutcome } from '../api/error-outcomes.ts';
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import { describeEstimate, describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
+import {
+  announcedImbalance,
+  describeEstimate,
+  describeForecast,
+  describeImbalanceChange,
+} from '../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
 import type { Logger } from '../lib/logger.ts';
@@ -60,16 +65,20 @@ export function createPolicyAnnouncer(
         return `${vmids.length === 1 ? 'guest' : 'guests'} ${vmids.join('+')} (${each.source} → ${each.target})`;
       });
       // A drain may leave only one node, which has no imbalance.
-      const aim =
-        plan.imbalance.value === undefined
-          ? plan.migrations[0]?.purpose
-          : `Imbalance: ${describeImbalanceChange(plan)}.`;
+      const { value } = plan.imbalance;
+      const lowersImbalance = (announcedImbalance(plan) ?? Infinity) < (value ?? 0);
+      const aim = present([
+        !lowersImbalance && plan.migrations[0]?.purpose,
+        value !== undefined && `Imbalance: ${describeImbalanceChange(plan)}.`,
+      ]);
       const text = `Plan ${planId} migrates ${abbreviateList(migrations, 10)}.`;
       emit(
         'Normal',
         'Planned',
         'Plan',
-        present([text, aim, memoryOutlookOf(plan), describeForecast(plan), describeEstimate(plan)]).join(' '),
+        present([text, ...aim, memoryOutlookOf(plan), describeForecast(plan), describeEstimate(plan)]).join(
+          ' ',
+        ),
       );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);
@@ -81,7 +90,7 @@ export function createPolicyAnnouncer(
       const { outcome } = end;
       const message = describeEnd(end);
       const hasSucceeded = outcome === 'Succeeded';
-      const why = hasSucceeded && entry.reason !== undefined ? ` Reason: ${entry.reason}` : '';
+      const why = hasSucceeded && entry.reason !== undefined ? ` Why it was planned: ${entry.reason}` : '';
       const text = `${describeEntry(entry)}: ${message}${why}`;
       emit(hasSucceeded ? 'Normal' : 'Warning', `Migration${outcome}`, 'Migrate', text);
       const fields = { migration: entry, outcome, detail: message };

@@ -130,8 +130,7 @@ function describeReason(explained: ExplainedGuest, advice: StrategyAdviceView | 
       return `${guest} does not stay: the plan migrates it from ${node} to ${target}.`;
     case 'NotNeeded':
       if (advice) return `${guest} stays on ${node}: the strategy Cslb does not move it.`;
-      if (explained.unexamined) return `${guest} stays on ${node}: the plan does not need it to migrate.`;
-      return `${guest} stays on ${node}: it may migrate, but the plan does not need it to.`;
+      return `${guest} stays on ${node}: the plan does not need it to migrate.`;
     case 'Expired':
       return `The policy decides about ${guest} again at its next evaluation.`;
     case 'Stopped':

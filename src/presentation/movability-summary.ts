@@ -1,5 +1,6 @@
 import type { BlockedEntry } from '../api/generated/balance-policy.ts';
 import type { Movability } from '../balancing/diagnostics/movability.ts';
+import { isMomentary } from '../balancing/model/block.ts';
 import { PERMISSIONS, permissionsStoredAs } from '../balancing/model/permissions.ts';
 import type { StayGroup } from '../balancing/model/reason-row.ts';
 import { countOf, present } from '../lib/text/listing.ts';
@@ -67,8 +68,7 @@ export function summarizeMovability(
   const described = others.filter(
     ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
   );
-  const lacksTarget = movable > 0 && blocked.some(({ reason }) => reason === 'TargetUnavailable');
-  const ability = lacksTarget ? 'can move once a target node accepts guests again' : 'can move';
+  const ability = movable > 0 ? describeAbility(blocked) : 'can move';
   return {
     isFew,
     count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} ${ability}.`,
@@ -79,6 +79,13 @@ export function summarizeMovability(
 
 export function movabilityText({ count, others }: MovabilitySummary): string {
   return `${count} ${others}`.trimEnd();
+}
+
+/** The count ignores momentary obstacles, so it must not read as a denial of those. */
+function describeAbility(blocked: readonly BlockedEntry[]): string {
+  const reasons = blocked.map(({ reason }) => reason);
+  if (reasons.includes('TargetUnavailable')) return 'can move once a target node accepts guests again';
+  return reasons.some(isMomentary) ? 'can move in principle' : 'can move';
 }
 
 function describeCount(movable: number, unknown: number, isFew: boolean): string {

@@ -57,9 +57,9 @@ function describeState({ policy, view, isStale }: ShownPlan): string {
   const approval = approvalState(policy);
   if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';
   const relieved = keptReliefNodes(policy);
-  if (relieved) return `is kept for the window, to relieve ${relieved}`;
+  if (relieved) return `waits to relieve ${relieved} in a migration window`;
   if (readyOf(policy).status === 'False') return 'is on hold because of the problem above';
-  return status.activity === 'DryRun' ? 'is a dry run' : 'is on hold';
+  return status.activity === 'DryRun' ? 'is a dry run' : 'has not started yet';
 }
 
 function describeEnd({ migrations, count }: PlanView): string {

@@ -197,8 +197,8 @@ describe('the operator balances a cluster and', () => {
     expect(first).to.include('guest 101 (pve1 → pve3), guest 201 (pve2 → pve4)');
     expect(events).to.include('PveCluster/lab Ready Proxmox VE 9.1.2, 6 of 6 nodes online.');
     for (const beginning of [
-      "BalancePolicy/lab MigrationSucceeded qemu/101 'guest-101' pve1 → pve3: Migrated. Downtime: TIME. Reason: pve1 is busier than the rest. pve1's load score is ",
-      "BalancePolicy/lab MigrationSucceeded lxc/201 'guest-201' pve2 → pve4: Migrated. Downtime: TIME. Reason: pve2 is busier than the rest. pve2's load score is ",
+      "BalancePolicy/lab MigrationSucceeded qemu/101 'guest-101' pve1 → pve3: Migrated. Downtime: TIME. Why it was planned: pve1 is busier than the rest. pve1's load score is ",
+      "BalancePolicy/lab MigrationSucceeded lxc/201 'guest-201' pve2 → pve4: Migrated. Downtime: TIME. Why it was planned: pve2 is busier than the rest. pve2's load score is ",
     ]) {
       expect(
         events.some((text: string) => text.replace(/(?<=Downtime: )[\d.]+m?s/, 'TIME').startsWith(beginning)),

@@ -16,6 +16,6 @@ describe('kubectl cslb why, for a guest with an unused disk on a disabled storag
     let text = '';
     for (let attempt = 0; attempt < 100 && !text.includes('unused0'); attempt += 1)
       ({ text } = await world.run('why 100'));
-    expect(text).to.include("storage 'old', which holds its unused0, is disabled: enable it");
+    expect(text).to.include("its unused0 is on storage 'old', which is disabled. Enable the storage");
   });
 });

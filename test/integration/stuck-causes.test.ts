@@ -248,7 +248,7 @@ describe('the cause that a stuck cluster is told', () => {
     );
 
     expect(await messageOf(site)).to.match(
-      /\. Add memory to pve2.* The strategy Cslb does not correct that, so switch to Optimize/,
+      /\. Add memory to pve2.* The strategy Cslb moves guests only to even out the load, so switch to Optimize/,
     );
   });
 
@@ -372,7 +372,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /The strategy Cslb does not correct that, so switch to Optimize\. Besides the switch to Optimize, another change is needed\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
+      /The strategy Cslb moves guests only to even out the load, so switch to Optimize\. But Optimize alone would not be enough\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });

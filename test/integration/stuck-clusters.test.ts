@@ -135,7 +135,9 @@ describe('the message of a cluster in which nothing moves', () => {
       world.simulator().control.runTask(job);
       await world.pass(6 * MINUTE_MS);
 
-      expect(readyMessageOf(world)).to.include('Wait until the task has ended.').and.not.include('unlock');
+      expect(readyMessageOf(world))
+        .to.include('Wait until the task or backup is over.')
+        .and.not.include('unlock');
     }));
 
   it('names the next cause at the next evaluation once the devices are removed', () =>

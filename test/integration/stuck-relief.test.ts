@@ -123,7 +123,9 @@ describe('the first message of a stuck cluster with the default strategy', () =>
       world.simulator().control.runTask(job);
       await world.pass(11 * MINUTE_MS);
 
-      expect(readyMessageOf(world)).to.include('Wait until the task has ended.').and.not.include('Optimize');
+      expect(readyMessageOf(world))
+        .to.include('Wait until the task or backup is over.')
+        .and.not.include('Optimize');
     }));
 
   for (const [gib, guests, traits] of [

@@ -19,7 +19,7 @@ policies:
         - {name: first, type: Pin, guests: {vmids: [101]}, nodes: [pve2]}
         - {name: second, type: Pin, guests: {vmids: [201]}, nodes: [pve3, pve4]}
 steps:
-  - wait: {within: 1m, message: "1 migration in flight, 1 to come. guest-101 .101. waits: guest 201 must first leave pve2 to make room"}
+  - wait: {within: 1m, message: "1 migration in flight, 1 to come. guest-101 .101. waits: guest 201 has not left pve2 to make room for it"}
   - wait: {within: 10m, conditions: {Balanced: True Balanced}}
 expect:
   tasks: [201 pve2 pve3 OK, 101 pve1 pve2 OK]

@@ -64,7 +64,7 @@ function describeOutcome(verdict: LossVerdict): string {
   }
   const known = restarts.length + unplaced.length + waiting.length;
   const parts = problems.flatMap(({ affectedPart }) => affectedPart ?? []);
-  const caveat = parts.length > 0 ? 'If none does' : answer === 'Unknown' && 'As far as is known';
+  const caveat = parts.length > 0 ? 'If none does' : answer === 'Unknown' && 'In total, as far as is known';
   return present([
     parts.length > 0 && `Guests on any node hang if they use ${abbreviateList(parts, 3, ' or ')}.`,
     (known > 0 || guests === 0) && `${caveat ? `${caveat}: ` : ''}${countOutcomes([verdict])}.`,
@@ -77,7 +77,7 @@ export function describeProblem(loss: Loss, problem: FailoverProblem, between?: 
   const { answer, cause, remedy } = problem;
   const doubt =
     cause === 'Search' &&
-    'The check found no room, but may have missed some. To be safe, free or add memory on the other nodes.';
+    'The check could not try every placement. To be safe, free or add memory on the other nodes.';
   const advice = remedy && `To ${answer === 'No' ? 'fix it' : 'be sure'}, ${remedy}.`;
   return present([describeEffect(loss, problem), between, advice ?? doubt]).join(' ');
 }

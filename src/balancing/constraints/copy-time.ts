@@ -1,7 +1,6 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { sum, sumBy } from '../../lib/collections.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { present } from '../../lib/text/listing.ts';
 import { type Cluster, examined, type Guest, requiredMemoryBytes } from '../model/cluster.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
@@ -115,13 +114,14 @@ function describeCopy(migration: PlannedMigration, index: ClusterIndex): string 
   const copy = diskCopyOf(guests, index);
   if (copy === undefined && !guests.some((guest) => hasUnsizedCopy(guest, index))) return undefined;
   const isKnown = (guest: Guest) => isCopyTimeKnown(guest, migration.target, index);
-  const amounts = present([
-    copy && `${formatBytes(copy.bytes)} of disks`,
-    !guests.every(isKnown) && 'data of unknown size',
-  ]).join(' and ');
+  const amounts = copy
+    ? `${guests.every(isKnown) ? '' : 'at least '}${formatBytes(copy.bytes)} of disks`
+    : 'an unknown amount of disk data';
   const containers = guests.filter(({ type, status }) => type === 'lxc' && status !== 'stopped');
   if (!containers.every(isKnown)) return `The migration copies ${amounts}, so its downtime is unknown.`;
   const lxcCopy = diskCopyOf(containers, index);
-  const downtime = lxcCopy ? `, with a downtime of ${describeContainerDowntime(lxcCopy.seconds)}` : '';
+  const downtime = lxcCopy
+    ? `, with an expected downtime of ${describeContainerDowntime(lxcCopy.seconds)}`
+    : '';
   return `The migration copies ${amounts}${downtime}.`;
 }

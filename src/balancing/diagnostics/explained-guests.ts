@@ -125,7 +125,7 @@ export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): rea
 export const UNAVAILABLE_REASONS: Readonly<Record<UnavailableNode['availability'], string>> = {
   Offline: 'is offline',
   Maintenance: 'is in maintenance',
-  Unknown: 'has an unknown load',
+  Unknown: 'cannot be read, so its load is unknown',
 };
 
 /** Yields the guests of `explainGuests` one at a time, so that the caller can do other work in between. */

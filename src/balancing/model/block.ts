@@ -73,6 +73,11 @@ export function isLasting(kind: string): boolean {
   return new Map(Object.entries(ALL_REASONS)).get(kind)?.nature === 'Lasting';
 }
 
+/** Whether blocks of this kind say nothing about a guest's ability to move in general. */
+export function isMomentary(kind: string): boolean {
+  return new Map(Object.entries(ALL_REASONS)).get(kind)?.group === 'Momentary';
+}
+
 /** Whether blocks of this kind always concern a specific target. */
 export function isAboutTarget(kind: string): boolean {
   return kind in TARGET_REASONS && !(kind in GUEST_REASONS);

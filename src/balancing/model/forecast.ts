@@ -14,7 +14,7 @@ export function announcedImbalance({ strategy, imbalance, predicted }: Plan): nu
 /** Describes the imbalance before and after a plan, as in `41.0% → 18.5%`. */
 export function describeImbalanceChange(plan: Plan): string {
   const after = announcedImbalance(plan);
-  return `${formatPercent(plan.imbalance.value)}${after === undefined ? '' : ` → ${formatPercent(after)}`}`;
+  return `${formatPercent(plan.imbalance.value)}${after === undefined ? ' at present' : ` → ${formatPercent(after)}`}`;
 }
 
 /** Whether another plan will follow this one, under either strategy. */

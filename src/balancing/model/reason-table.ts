@@ -42,9 +42,9 @@ export const GUEST_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ task, isOfNode, due }: { task: string; isOfNode?: true; due?: Guest['dueBackup'] }) => {
-      if (due) return `${describeDueBackup(due)}, and a migration could miss it`;
+      if (due) return `${describeDueBackup(due)}, and could skip the guest if it migrates now`;
       return isOfNode
-        ? `a backup job that may include it runs on its node (${task})`
+        ? `a backup job is running on its node (${task}), and may include this guest`
         : `busy with a task (${task})`;
     },
   ),
@@ -60,7 +60,7 @@ export const GUEST_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ until }: { until: string }) =>
-      `an earlier migration went badly, so balancing leaves it alone until ${until}`,
+      `it had a long pause or another problem in an earlier migration, so balancing leaves it alone until ${until}`,
   ),
   MovedBack: reason(
     'Passing',
@@ -118,7 +118,7 @@ export const GUEST_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ others }: { others: readonly number[] }) =>
-      `moving it would make Proxmox HA move ${guestList(others)} too, to the node that it leaves`,
+      `if it left, Proxmox HA would move ${guestList(others)} into its place`,
   ),
   /** Moving the guest would break a required rule that is currently satisfied. */
   KeptTogether: reason(
@@ -248,7 +248,7 @@ export const TARGET_REASONS = reasonTable({
     'Lasting',
     'Rules',
     ({ rule }: { rule: string }, target) =>
-      `rule '${rule}' of the policy keeps it together with other guests, which are not on ${target}`,
+      `moving it to ${target} would separate it from guests of the Affinity rule '${rule}'`,
   ),
   BreaksPreferredRule: reason(
     'Lasting',
@@ -352,7 +352,8 @@ export const TARGET_REASONS = reasonTable({
     ) => {
       if (hidden)
         return `${target} has no room for the pages in ${describeHidingPlaces(hidden)} on top of its memory`;
-      if (limit !== undefined) return `it would take ${target} above ${formatPercent(limit)} of its memory`;
+      if (limit !== undefined)
+        return `it would take ${target} above ${formatPercent(limit)} of its memory, the limit for a target`;
       if (isReserved) return `${target} would have less free memory than placement.reserve asks for`;
       return `${target} has no room for its memory`;
     },

@@ -1,4 +1,5 @@
 import { indexBy } from '../../lib/collections.ts';
+import { capitalize } from '../../lib/text/sentence.ts';
 import { LONG_COPY_SECONDS } from '../constraints/copy-time.ts';
 import { estimateCopies } from '../cslb/copy-cost.ts';
 import { isShortOf } from '../cslb/real-use.ts';
@@ -127,15 +128,15 @@ function settingsAfter(
   };
 }
 
-const LATER_STEP = 'after the moves planned so far,';
-const BY_ESTIMATE = `${LATER_STEP} it is likely that`;
+const LATER_STEP = 'earlier moves are not enough:';
+const BY_ESTIMATE = 'earlier moves are probably not enough:';
 
 /** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */
 function asLaterRound(round: Plan, premise: string): Plan {
   const migrations = round.migrations.map((migration) => ({
     ...migration,
-    ...(migration.purpose && { purpose: `Even ${premise} ${migration.purpose}` }),
-    reason: `even ${premise} ${migration.reason}`,
+    ...(migration.purpose && { purpose: `${capitalize(premise)} ${migration.purpose}` }),
+    reason: `${premise} ${migration.reason}`,
   }));
   return { ...round, migrations };
 }

@@ -74,7 +74,9 @@ function planSections(
   const table = tableViewOf(io, style);
   const { warnings, activity, isStale } = verdictLines(facts, request, { messageOf: readyRemarks });
   const heading = planHeading({ ...shown, name: facts.name, isStale }, now);
-  const movability = isStale ? undefined : summarizeMovability(policy.status?.movability);
+  const movability = isStale
+    ? undefined
+    : summarizeMovability(policy.status?.movability, true, policy.status?.plan?.blocked);
   const staying = describeStaying(
     listedBlocks(policy, table),
     listsPermissions(policy, table) && movability?.settings,

@@ -1,4 +1,4 @@
-import { describeIdleness, describeShortage } from '../../balancing/load/load-messages.ts';
+import { describeIdleness, describeShortage, RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { announcedImbalance } from '../../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
@@ -86,20 +86,18 @@ export function verdict(
   if (plan.result.kind === 'Undecided') {
     return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;
   }
-  const { value, tolerance, resources } = plan.imbalance;
+  const { value, tolerance } = plan.imbalance;
   const emptyPlan = plan.result.kind === 'Exhausted' ? 'no helpful migration was found' : nothing;
   const withoutMigrations = hasKeptRelief ? 'at most the kept relief would run' : emptyPlan;
   const outlook =
     plan.migrations.length === 0
       ? withoutMigrations
       : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan)}${partialPlanClause(plan)}`;
-  // Strategy Optimize reports a separate imbalance, called the spread, for each resource.
-  const load = resources.length === 0 ? `imbalance ${percent(value)}` : `spread ${spreads(resources)}`;
   const found = present([
     value === undefined
       ? 'fewer than two nodes take part'
       : // The tolerance is formatted as in a policy: `5%`, not `5.0%`.
-        `${load}, tolerance ${Number((tolerance * 100).toFixed(2))}%`,
+        `imbalance ${describeImbalance(plan.imbalance)}, tolerance ${Number((tolerance * 100).toFixed(2))}%`,
     plan.idleBelow !== undefined && describeIdleness(plan.idleBelow),
     describeShortage(plan),
   ]).join('; ');
@@ -118,20 +116,21 @@ function styledResult(
   return style('yellow', isLoadFine ? 'Not as required' : 'Not balanced');
 }
 
-function spreads(resources: Imbalance['resources']): string {
-  return resources.map(({ name, spread }) => `${name} ${percent(spread)}`).join(', ');
+/** The strategy Optimize has a separate imbalance for each resource. */
+function describeImbalance({ value, resources }: Pick<Imbalance, 'value' | 'resources'>): string {
+  if (resources.length === 0) return percent(value);
+  return resources.map(({ name, spread }) => `${percent(spread)} in ${RESOURCE_NAMES[name]}`).join(' and ');
 }
 
 function outcome(plan: Plan): string {
   const { imbalance: before, predicted: after, migrations } = plan;
   if (after.value !== announcedImbalance(plan))
     return `would take load off ${abbreviateList(unique(migrations.map(({ source }) => source)))}`;
-  const figure = after.resources.length === 0 ? 'the imbalance' : 'the spread';
   // After a clause about the nodes' load, a pronoun would refer to that load.
-  const subject = (describeShortage(plan) ?? plan.idleBelow) === undefined ? 'it' : figure;
+  const subject = (describeShortage(plan) ?? plan.idleBelow) === undefined ? 'it' : 'the imbalance';
   const verb =
     (after.value ?? 0) < (before.value ?? 0) ? `would bring ${subject} to` : `would make ${subject}`;
-  return `${verb} ${after.resources.length === 0 ? percent(after.value) : spreads(after.resources)}`;
+  return `${verb} ${describeImbalance(after)}`;
 }
 
 /**

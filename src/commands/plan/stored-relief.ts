@@ -29,7 +29,7 @@ export async function withStoredRelief(
     const moves = abbreviateList(
       plan.migrations.map((each) => `${describeMovedGuest(each)} to ${each.target}`),
     );
-    const note = `\`cslb balance\` keeps a relief of ${nodes} for its window, which runs first unless the settings have changed: ${moves}.`;
+    const note = `\`cslb balance\` waits to relieve ${nodes} in a migration window. Unless the settings have changed, it first migrates ${moves}.`;
     return { ...withNote(`${note} ${SEE_NEXT_RUN}`), hasKeptRelief: true };
   } catch (error) {
     if (!isOperatorError(error)) throw error;

@@ -78,7 +78,7 @@ export function explainedLines<T extends Listed>(
   const reasonOf = (item: T) =>
     printable(
       present([
-        item.isForecast && 'Expected in a later plan:',
+        item.isForecast && 'Expected in a later plan.',
         item.purpose ?? item.reason,
         companionsOf(item),
         remark(item),

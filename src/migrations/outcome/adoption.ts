@@ -49,7 +49,7 @@ export async function adoptUntrackedMigrations(
   if (taskWithoutTarget && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `Guest ${taskWithoutTarget.vmid} is in a migration that the balancer's user started, but that the balancer has no record of. The balancer waits a few seconds for Proxmox to name the target node (task ${taskWithoutTarget.upid})`,
+      `Guest ${taskWithoutTarget.vmid} is migrating under the balancer's own Proxmox login, but the balancer has no record of starting that. It waits a few seconds for Proxmox to name the target node (task ${taskWithoutTarget.upid})`,
     );
   }
   for (const entry of entries) {

@@ -102,7 +102,7 @@ export function haResetCommands({
 /** Returns the message of a history entry whose guest was harmed. It has no command, because it outlives the harm. */
 export function describeOutcome(guest: HarmOnNode): string {
   const cause = guest.detail ? ` It did not start (${guest.detail}).` : '';
-  return `The guest ${describeHarmState(guest, 'pastPhrase')}.${cause} Check whether it still needs repair.`;
+  return `The guest ${describeHarmState(guest, 'pastPhrase')}.${cause} Check in Proxmox that it runs normally again.`;
 }
 
 /** Returns the sentence that says what has happened to a guest. */

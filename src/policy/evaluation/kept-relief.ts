@@ -115,13 +115,14 @@ export function describeWindowRelief(
 ): string | undefined {
   const nodes = cpuReliefNodes(basis);
   if (nodes.length === 0) return undefined;
-  const relief = `relieves the CPU of ${abbreviateList(nodes)} in the window, even if that load has ended by then`;
-  if (isBoundForWindow(plan)) return `The plan ${relief}.`;
-  if (spec.mode === 'Approve') return `With an approval, the plan ${relief}.`;
+  const shortage = `${abbreviateList(nodes)} ran short of CPU.`;
+  const outlook = 'plan will run in the migration window, even if the shortage is over by then.';
+  if (isBoundForWindow(plan)) return `${shortage} The ${outlook}`;
+  if (spec.mode === 'Approve') return `${shortage} With your approval, the ${outlook}`;
   const unreadNodes = nodes.filter((node) => shortages.has(node) && shortages.get(node) === undefined);
   const period =
     stabilizationMs(spec) > 0 && !basis.isUrgent ? 'an hour and spec.stabilization.window' : 'an hour';
-  const condition = `Once the shortage has lasted for ${period}, the plan ${relief}.`;
+  const condition = `${shortage} Once that has lasted for ${period}, the ${outlook}`;
   if (unreadNodes.length === 0) return condition;
   return `${condition} The CPU history of ${abbreviateList(unreadNodes)} could not be read: check rrdcached there.`;
 }

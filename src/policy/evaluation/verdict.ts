@@ -118,7 +118,7 @@ function describeWaitingPlan(
   const isDelayed = delay !== undefined && !approved && !isKept;
   return present([
     isDelayed &&
-      `The plan is on hold: ${delay.reason}. Even if you approve it, it runs only once that changes.`,
+      `The plan is on hold: ${delay.reason}. You can approve it now, but it will wait until that obstacle is gone.`,
     isDelayed && delay.advice,
     relief,
     describeEstimate(shownPlan),

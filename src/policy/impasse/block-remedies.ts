@@ -12,7 +12,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   Template: 'A template causes no load, so leave it there.',
   NotRunning: 'Resume the guest.',
   Locked: 'Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`.',
-  BusyWithTask: 'Wait until the task has ended.',
+  BusyWithTask: 'Wait until the task or backup is over.',
   CoolingDown: 'Wait, or shorten `stabilization.guestCooldown`.',
   Settling: 'Wait 25 seconds.',
   KubernetesNode:
@@ -27,7 +27,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   MovesWithOthers:
     'Change the HA rule that ties them together. Or use the strategy Optimize, which moves these guests together if each of them may move.',
   OthersFollow:
-    'Change the HA rule that keeps the two guests apart, or the one that draws the second guest to that node.',
+    'Change the HA rule that keeps the two guests apart, or the rule that makes the other guest prefer this node.',
   HaNodeAffinity: 'Change the HA rule.',
   HaResourceAffinity: 'Change the HA rule.',
   KeptTogether: 'To allow the move, give the rule `enforcement: Preferred`.',
@@ -39,7 +39,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   FurtherApart: 'To allow the move, give the rule `enforcement: Preferred`.',
   BreaksPreferredRule: 'To allow the move, change or remove that rule in `placement.rules`.',
   JoinsControlPlane:
-    'To allow the move, add a Proxmox node. Or let it stay: stop other guests if its host is overloaded, and otherwise accept the imbalance by raising the tolerance.',
+    'To allow the move, add a Proxmox node. If its present node is overloaded, you can stop other guests there instead. If not, you can accept the imbalance by raising the tolerance.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove that dependency, or allow the move by listing its kind in `migration.ignoreTies`.',
@@ -63,9 +63,9 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   Overcommitted: 'Shrink guests, or raise `placement.overcommit`.',
   NoRoom: 'Add memory to a target node, or stop guests there.',
   HardToMigrate:
-    'The migration history shows what happened. You can just wait. To end the wait sooner, see "Downtime" in the guide to migrations.',
+    'To end the wait sooner, fix the cause that the history shows, and then empty the list `hardToMigrate` in each status or state file.',
   MovedBack:
-    "Exclude the guest, or make that user's tool ignore which node a guest is on. The guide to migrations says how to end the wait sooner.",
+    "Exclude the guest, or make that user's tool ignore which node a guest is on. To end the wait sooner, empty the list `movedBack` in the status or state file.",
   LeftLately: 'That wait ends by itself.',
   StorageFull: "Free space on a target's storage.",
   NoGain: 'If that holds for every guest, you can accept the imbalance by raising the tolerance.',

@@ -149,7 +149,7 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
         const state = isApproved ? 'approved' : 'planned';
         const limit = Number.isFinite(deadline) ? ` until ${formatTime(deadline)}` : '';
         return {
-          cause: `The ${isApproved ? 'approved plan' : 'relief'} cannot start yet: ${reason}.`,
+          cause: `The ${isApproved ? 'approved plan' : 'plan'} cannot start yet: ${reason}.`,
           advice,
           until: untilTime(
             activity.until,

@@ -109,7 +109,7 @@ export function describeUnmet(plan: Pick<Plan, 'unmet' | 'undrained' | 'violatio
 export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>): string | undefined {
   return violations.length === 0
     ? undefined
-    : `In spec.placement, ${listViolations(violations)}. The strategy Cslb does not correct that, so switch to Optimize.`;
+    : `In spec.placement, ${listViolations(violations)}. The strategy Cslb moves guests only to even out the load, so switch to Optimize.`;
 }
 
 function listViolations(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {

@@ -255,7 +255,7 @@ export function migratingConditions(
 
 /** Returns the conditions for the time between a plan's last migration and the next evaluation. */
 export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
-  const until = untilEvent('The result appears once the cluster statistics reflect them.');
+  const until = untilEvent('The new loads appear once Proxmox has updated its statistics.');
   return workingConditions(
     'Settling',
     describeWait({ cause: 'All migrations have ended.', until }),
@@ -375,11 +375,16 @@ function describeLoad(plan: Plan): string {
   const planned = isWithin && shortage === undefined ? `. The plan has ${count}` : `: ${count} planned`;
   const outlook = migrations.length === 0 ? '' : planned;
   const newValue = migrations.length === 0 ? undefined : announcedImbalance(plan);
-  const effect = (newValue ?? 0) > imbalance.value ? 'which will raise' : 'to bring';
   const prediction =
-    newValue === undefined ? outlook : `${outlook}, ${effect} the imbalance to ${formatPercent(newValue)}`;
+    newValue === undefined ? outlook : `${outlook}, ${describeEffect(imbalance.value, newValue)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return present([`${comparison}${idle}${burst}${full}${prediction}.`, describeForecast(plan)]).join(' ');
+}
+
+function describeEffect(imbalanceBefore: number, imbalanceAfter: number): string {
+  const after = formatPercent(imbalanceAfter);
+  if (after === formatPercent(imbalanceBefore)) return 'which will not change the imbalance';
+  return `${imbalanceAfter > imbalanceBefore ? 'which will raise' : 'to bring'} the imbalance to ${after}`;
 }
 
 function meetsTolerance({ result, idleBelow, cpuSpread, imbalance }: Plan): boolean {

@@ -26,7 +26,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
         expect(moved()).to.deep.equal([]);
         expect(ready())
           .to.include('opens at 2026-01-05T00:40:00Z')
-          .and.include('relieves the CPU of pve1 in the window');
+          .and.include('pve1 ran short of CPU. The plan will run in the migration window');
         expect(ready()?.includes('approv')).to.equal(mode === 'Approve');
         await pass(20);
 
@@ -61,7 +61,9 @@ describe('a relief of CPU whose load ends before the window opens', () => {
 
   it('is withdrawn if nobody has approved it, and says so beforehand', async () => {
     const { pass, plan, setCpu, ready } = await start(OVERLOADED, windowAt('0:40'));
-    expect(ready()).to.include('With an approval, the plan relieves the CPU of pve1 in the window');
+    expect(ready()).to.include(
+      'pve1 ran short of CPU. With your approval, the plan will run in the migration window',
+    );
     setCpu(1, 0.2);
     await pass(20);
 
@@ -77,7 +79,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
       const { pass, setCpu, moved, ready } = await start(QUIET, { ...AUTOMATIC, ...windowAt('1:35') });
       setCpu(1, 2.2);
       await pass(20);
-      expect(ready()).to.include('Once the shortage has lasted for an hour');
+      expect(ready()).to.include('Once that has lasted for an hour');
       await pass(minutes - 20);
       setCpu(1, 0.2);
       await pass(100 - minutes);
@@ -154,7 +156,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
     setCpu(1, 0.2);
     backUp('pve1', 50);
     await pass(45);
-    expect(ready()).to.include('The relief cannot start yet').and.not.include('approv');
+    expect(ready()).to.include('The plan cannot start yet').and.not.include('approv');
     await pass(12);
 
     expect(moved()).to.not.deep.equal([]);

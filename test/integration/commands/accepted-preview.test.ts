@@ -144,7 +144,7 @@ describe('cslb reboot', function () {
     it('is matched by `cslb plan`, which shows the same size and downtime for a planned migration', async () => {
       const { cslb } = await open(GUESTS);
       const { text } = await cslb(`plan --policy ${policyWith({ placement: { drainNodes: ['pve2'] } })}`);
-      expect(text).to.include('The migration copies 150Gi of disks, with a downtime of about 26m.');
+      expect(text).to.include('The migration copies 150Gi of disks, with an expected downtime of about 26m.');
     });
   });
 

@@ -25,8 +25,8 @@ describe("the forecast of a dry run's later rounds", () => {
       await world.pass(MINUTE_MS);
 
       expect(await printed('plan'))
-        .to.match(/qemu\/101 .* Expected in a later plan:/)
-        .and.not.match(/qemu\/100 .* Expected in a later plan:/);
+        .to.match(/qemu\/101 .* Expected in a later plan\./)
+        .and.not.match(/qemu\/100 .* Expected in a later plan\./);
       expect(await printed('why', '101'))
         .to.include('A later plan is expected to migrate guest 101')
         .and.not.include('stays');

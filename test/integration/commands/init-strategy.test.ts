@@ -27,7 +27,7 @@ describe('cslb init --strategy', () => {
     appendFileSync(join(files.folder, '.config/cslb/policy.yaml'), '  placement: {drainNodes: [pve1]}\n');
     const { stdout, stderr } = await runCslb(['plan'], { env: { HOME: files.folder } });
     expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).to.include(
-      'The strategy Cslb does not correct that, so switch to Optimize',
+      'The strategy Cslb moves guests only to even out the load, so switch to Optimize',
     );
   });
 

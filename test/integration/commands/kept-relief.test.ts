@@ -58,12 +58,12 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
     );
     const { planned, moved, message } = await balance();
     expect([planned.length > 1, moved]).to.deep.equal([true, []]);
-    expect(message).to.include('relieves the CPU of pve1 in the window');
+    expect(message).to.include('pve1 ran short of CPU. The plan will run in the migration window');
     for (const { vmid } of guests) lab.simulator.control.setDemand(vmid, { cpu: 0.2 });
     await lab.advance(35 * MINUTE_MS);
 
     expect(await printedPlan())
-      .to.include('keeps a relief of pve1 for its window')
+      .to.include('waits to relieve pve1 in a migration window')
       .and.include(`qemu/${planned[0]} 'vm-${planned[0]}' to pve`)
       .and.include('at most the kept relief would run')
       .and.not.match(/nothing would be migrated|no helpful migration was found/);
@@ -73,7 +73,7 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       .and.have.property('moved')
       .with.members(planned);
     expect(await balance('--dry-run')).to.deep.include({ planned: [] });
-    expect(await printedPlan()).to.not.include('relief');
+    expect(await printedPlan()).to.not.match(/relief|waits to relieve/);
   });
 
   it("shares a timer's kept relief with a command that has found the set-up, which asks before it runs it", async () => {
@@ -93,7 +93,9 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
     const { planned } = await balance();
     for (const { vmid } of guests) lab.simulator.control.setDemand(vmid, { cpu: 0.2 });
     await lab.advance(20 * MINUTE_MS);
-    expect((await decline()).stdout).to.include('relieves the CPU of pve1 in the window');
+    expect((await decline()).stdout).to.include(
+      'pve1 ran short of CPU. The plan will run in the migration window',
+    );
     await lab.advance(15 * MINUTE_MS);
 
     expect((await decline()).stderr).to.include(`Start ${planned.length} migrations?`);
@@ -144,11 +146,13 @@ describe('the plugin and the web UI with a relief that is kept for a window', ()
 
       for (const text of [await printed('plan'), await printed('status')])
         expect(text)
-          .to.include('relieves the CPU of pve1 in the window')
+          .to.include('pve1 ran short of CPU. The plan will run in the migration window')
           .and.include('opens at 22:00 UTC')
           .and.not.match(/approv/i);
-      expect(await printed('plan')).to.match(/^Plan \S+ for lab is kept for the window, to relieve pve1 /);
-      expect(page?.headline).to.match(/^lab keeps a relief of pve1 for its window: \d migrations\.$/);
+      expect(await printed('plan')).to.match(
+        /^Plan \S+ for lab waits to relieve pve1 in a migration window /,
+      );
+      expect(page?.headline).to.match(/^lab waits to relieve pve1 in a migration window: \d migrations\.$/);
       expect(page?.why).to.include('opens at 2026-01-05T22:00:00Z');
       expect(page?.approvable).to.equal(undefined);
     } finally {

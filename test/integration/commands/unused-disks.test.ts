@@ -55,8 +55,8 @@ describe('with an unused disk on an old storage,', function () {
         const { plain, anonymous, file } = await previewsOfSnapshots(
           await open({ storage, guest: { type } }),
         );
-        expect(plain).to.include(`storage 'old', which holds its unused0, ${fact}:`);
-        expect(anonymous).to.match(new RegExp(`storage 'storage\\d', which holds its unused0, ${fact}:`));
+        expect(plain).to.include(`its unused0 is on storage 'old', which ${fact}`);
+        expect(anonymous).to.match(new RegExp(`its unused0 is on storage 'storage\\d', which ${fact}`));
         expect(file).to.not.match(/\bold\b/);
       });
 

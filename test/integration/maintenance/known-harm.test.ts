@@ -60,7 +60,7 @@ describe('a maintenance', () => {
     const upid = world.simulator.control.backupJob('pve1', { vmids, durationMs: 10 * MINUTE_MS });
     await world.pass(19 * MINUTE_MS);
     expect(guestsOn('pve1')).to.deep.equal(vmids);
-    expect(JSON.stringify(entry())).to.include('a backup job that may include it runs on its node');
+    expect(JSON.stringify(entry())).to.include('a backup job is running on its node');
     await complete();
     expect(world.simulator.cluster.tasks().find((task) => task.upid === upid)?.exitStatus).to.equal('OK');
   });

@@ -33,7 +33,7 @@ describe('a guest with a disk on an old storage', function () {
           await site.pass(2);
           expect(site.holds('Stalled')).to.equal(true);
           expect(ready())
-            .to.include(`storage 'old', which holds its unused0, ${fact}: `)
+            .to.include(`its unused0 is on storage 'old', which ${fact}`)
             .and.not.include('waits until');
           expect(site.moved()).to.deep.equal([]);
         });
@@ -52,14 +52,14 @@ describe('a guest with a disk on an old storage', function () {
       const ready = site.maintain(DRAIN);
       await site.pass(2);
       const place = type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc";
-      expect(ready()).to.include(`delete its entry in Proxmox instead, and remove unused0 from ${place}`);
+      expect(ready()).to.include(`delete the storage in Proxmox, and then remove unused0 from ${place}`);
     });
 
     it(`is not told to delete a storage that other nodes use (${type})`, async () => {
       const site = await open({ storage: { nodes: ['pve2', 'pve3'] }, guest: { type } });
       const ready = site.maintain(DRAIN);
       await site.pass(2);
-      expect(ready()).to.include('enable it there').and.not.include('delete its entry');
+      expect(ready()).to.include('Enable the storage there').and.not.include('delete the storage');
     });
 
     it(`waits while the storage of an attached disk is unreachable (${type})`, async () => {
@@ -83,7 +83,9 @@ describe('a guest with a disk on an old storage', function () {
       const site = await open({ storage: { disabled: true }, guest: { type }, kind: 'disk' });
       const ready = site.maintain(REBOOT);
       await site.pass(10);
-      expect(ready()).to.include("it can neither move nor start, because storage 'old'");
+      expect(ready())
+        .to.include('it can neither move nor start, because its ')
+        .and.include("is on storage 'old'");
       expect(site.holds('Stalled')).to.equal(true);
       expect(site.guest()?.status).to.equal('running');
     });
@@ -144,7 +146,7 @@ describe('a guest with a disk on an old storage', function () {
     site.failingPaths.push(/^\/storage$/);
     const ready = site.maintain(DRAIN);
     await site.pass(3);
-    expect(ready()).to.include("storage 'old', which holds its unused0, is disabled or deleted");
+    expect(ready()).to.include("its unused0 is on storage 'old', which is disabled or deleted");
     expect(site.moved()).to.deep.equal([]);
   });
 
@@ -168,7 +170,7 @@ describe('a guest with a disk on an old storage', function () {
       const site = await open({ storage: { deleted: true }, acl });
       const ready = site.maintain(DRAIN);
       await site.pass(2);
-      expect(ready()).to.include('does not exist: remove unused0 from the VM');
+      expect(ready()).to.include('does not exist, so remove unused0 from the VM');
     });
   }
 

@@ -253,8 +253,8 @@ describe('maxMigrationsPerDay', () => {
     expect((await run(traceOf(60, inTurns), spec)).moves).to.have.lengthOf(6);
     expect(limited.moves.map(({ reason }) => reason?.split(/:| \(/)[0])).to.deep.equal([
       'relieves CPU contention on pve1',
-      'relieves pve2, which is too full',
-      'relieves pve3, which is too full',
+      'relieves pve2, which uses too much CPU',
+      'relieves pve3, which uses too much CPU',
     ]);
     expect(conditionAt(limited, 59, 'Ready')?.message).to.include(
       'In the last 24 hours, 2 migrations for rules, drains and overloaded nodes were exempt from spec.maxMigrationsPerDay (1).',

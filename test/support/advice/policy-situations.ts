@@ -90,7 +90,7 @@ export const betweenEvaluations = operatorSituation(
 export const settling = operatorSituation(
   'a policy whose last plan was too short',
   { proxmox: TWO_HOT_NODES, policy: { maxMigrations: 1 }, passes: true },
-  { 'once the statistics are current': (user) => user.reads(/once the cluster statistics reflect/) },
+  { 'once the statistics are current': (user) => user.reads(/once Proxmox has updated its statistics/) },
 );
 
 export const dailyLimit = operatorSituation(

@@ -62,12 +62,13 @@ export const INVALID_CLUSTERS: readonly ManifestCase[] = [
     title: 'requestTimeout 0s',
     manifest: clusterManifest({ requestTimeout: '0s' }),
     refusedWith:
-      "spec.requestTimeout must be a duration such as '35s' or '1m30s', at least 1s and at most 5m",
+      "spec.requestTimeout must be a duration in h, m or s, such as '35s' or '1m30s', at least 1s and at most 5m",
   },
   {
     title: 'probeInterval 2h',
     manifest: clusterManifest({ probeInterval: '2h' }),
-    refusedWith: "spec.probeInterval must be a duration such as '60s' or '5m', at least 10s and at most 1h",
+    refusedWith:
+      "spec.probeInterval must be a duration in h, m or s, such as '60s' or '5m', at least 10s and at most 1h",
   },
   {
     title: 'a Secret without a name',

@@ -37,7 +37,7 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
     title: 'a rule without guests',
     manifest: policyManifest({ placement: { rules: [{ ...PIN, guests: undefined }] } }),
     refusedWith:
-      'spec.placement.rules[0] must have either `guests` or `perTag`, such as guests: {tags: [db]}, or perTag: app-*',
+      'spec.placement.rules[0] must have either `guests` or `perTag`, but not both, such as guests: {tags: [db]}, or perTag: app-*',
   },
   {
     title: 'a rule with guests and perTag',

@@ -1,7 +1,7 @@
 import { POLICY_HEAD, policyManifest } from '../crds/manifests.ts';
 import type { ManifestCase } from './manifest-case.ts';
 
-const DURATION = "must be a duration such as '5m' or '1h30m', at least 10s and at most 168h";
+const DURATION = "must be a duration in h, m or s, such as '5m' or '1h30m', at least 10s and at most 168h";
 const PERCENTAGE = "must be a percentage from '0%' to '100%', such as '20%' or '12.5%'";
 const ONLY_OPTIMIZE =
   'must have the strategy Optimize to set `ignoreBelow` or `load.window`, such as {strategy: Optimize, ignoreBelow: 50%}';
@@ -90,7 +90,7 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
   {
     title: 'average loads of more than an hour',
     manifest: policyManifest({ strategy: 'Optimize', load: { window: '61m' } }),
-    refusedWith: "spec.load.window must be a duration such as '15m' or '0s', at most 1h",
+    refusedWith: "spec.load.window must be a duration in h, m or s, such as '15m' or '0s', at most 1h",
   },
   {
     title: 'ignoreBelow with the strategy Cslb',
@@ -179,7 +179,7 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
     title: 'timeout 30s',
     manifest: policyManifest({ migration: { timeout: '30s' } }),
     refusedWith:
-      "spec.migration.timeout must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
+      "spec.migration.timeout must be a duration in h, m or s, such as '2h' or '1h30m', at least 1m and at most 168h",
   },
   {
     title: 'an unknown mode',
@@ -228,14 +228,14 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
   {
     title: 'an approval timeout in days',
     manifest: policyManifest({ approvalTimeout: '1d' }),
-    refusedWith: "spec.approvalTimeout must be a duration such as '24h'",
-    kubectlSays: "must be a duration such as '24h'",
+    refusedWith: "spec.approvalTimeout must be a duration in h, m or s, such as '24h'",
+    kubectlSays: "must be a duration in h, m or s, such as '24h'",
   },
   {
     title: 'a cooldown of more than thirty days',
     manifest: policyManifest({ stabilization: { guestCooldown: '1000h' } }),
-    refusedWith: "spec.stabilization.guestCooldown must be a duration such as '1h'",
-    kubectlSays: "must be a duration such as '1h'",
+    refusedWith: "spec.stabilization.guestCooldown must be a duration in h, m or s, such as '1h'",
+    kubectlSays: "must be a duration in h, m or s, such as '1h'",
   },
   {
     title: 'a gain without %',

@@ -37,7 +37,7 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     title: 'a maintenance whose gates time out at once',
     manifest: maintenance('nodes: ["*"], action: Reboot, gates: [BeforeReboot], timeouts: {gate: 1s}'),
     refusedWith:
-      "spec.timeouts.gate must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
+      "spec.timeouts.gate must be a duration in h, m or s, such as '2h' or '1h30m', at least 1m and at most 168h",
   },
   {
     title: 'a maintenance that keeps a node empty and has a gate',
@@ -131,13 +131,13 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     title: "a maintenance whose limit for a container's copy is no duration",
     manifest: maintenance('nodes: [pve3], action: Reboot, maxContainerCopyTime: 20Gi'),
     refusedWith:
-      "spec.maxContainerCopyTime must be a duration such as '3m' or '1h30m', at least 1s and at most 168h",
+      "spec.maxContainerCopyTime must be a duration in h, m or s, such as '3m' or '1h30m', at least 1s and at most 168h",
   },
   {
     title: 'a maintenance whose migrations time out too soon',
     manifest: maintenance('nodes: [pve3], action: Drain, migration: {timeout: 10s}'),
     refusedWith:
-      "spec.migration.timeout must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
+      "spec.migration.timeout must be a duration in h, m or s, such as '2h' or '1h30m', at least 1m and at most 168h",
   },
   {
     title: 'a maintenance whose bandwidth limit has no unit',
@@ -157,12 +157,12 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     title: 'a maintenance that gives a node no time',
     manifest: maintenance('nodes: ["*"], action: Reboot, timeouts: {drain: 5m}'),
     refusedWith:
-      "spec.timeouts.drain must be a duration such as '2h' or '1h30m', at least 10m and at most 168h",
+      "spec.timeouts.drain must be a duration in h, m or s, such as '2h' or '1h30m', at least 10m and at most 168h",
   },
   {
     title: 'a maintenance that gives a reboot no time',
     manifest: maintenance('nodes: ["*"], action: Reboot, timeouts: {reboot: 2d}'),
     refusedWith:
-      "spec.timeouts.reboot must be a duration such as '20m' or '1h30m', at least 5m and at most 24h",
+      "spec.timeouts.reboot must be a duration in h, m or s, such as '20m' or '1h30m', at least 5m and at most 24h",
   },
 ];

@@ -185,7 +185,7 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   },
   'an unreadable configuration': {
     arrange: failing(/100\/config/),
-    says: /^Unknown: .*\(100\) whose configuration.* As far as is known: HA would restart 1 guest/,
+    says: /^Unknown: .*\(100\) whose configuration.* In total, as far as is known: HA would restart 1 guest/,
   },
   'a token that sees one pool': {
     users: [

@@ -52,7 +52,7 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
   it('counts and marks the later rounds in Markdown', async () => {
     expect(await printed({}, '--output', 'markdown'))
       .to.include('### Plan: 4 migrations')
-      .and.match(/qemu\/101 .* Expected in a later plan:/);
+      .and.match(/qemu\/101 .* Expected in a later plan\./);
   });
 
   it('compares the later rounds too, so that a lower tolerance adds migrations', async () => {

@@ -41,11 +41,11 @@ describe('cslb plan', () => {
       expect(stdout).to.match(/^NODE +ROLE +CPU +MEMORY +GUESTS\npve01 +Source +77\.3% +71\.8% +8$/m);
       expect(stdout.split('\n').every((line) => line.length <= 80)).to.equal(true);
       expect(unwrapped(stdout)).to.match(
-        / Not balanced: spread cpu 6\d\.\d%, memory 4\d\.\d%, tolerance 20%; \d migrations? would bring it to cpu \d+\.\d%, memory \d+\.\d%, and more would follow in the next run\. $/,
+        / Not balanced: imbalance 6\d\.\d% in CPU and 4\d\.\d% in memory, tolerance 20%; \d migrations? would bring it to \d+\.\d% in CPU and \d+\.\d% in memory, and more would follow in the next run\. $/,
       );
       const balanced = await optimized('100%', {});
       expect(unwrapped(balanced.stdout)).to.match(
-        / Balanced: spread cpu .*, tolerance 100%; nothing would be migrated\. $/,
+        / Balanced: imbalance \S+ in CPU .*, tolerance 100%; nothing would be migrated\. $/,
       );
     });
 
@@ -89,7 +89,9 @@ describe('cslb plan', () => {
     it('blames no even load for a node that the cluster does not have', async () => {
       const { stdout } = await optimized('100%', { drainNodes: ['pve99'] });
       const text = unwrapped(stdout);
-      expect(text).to.match(/ Not as required: spread .*, tolerance 100%; no helpful migration was found\./);
+      expect(text).to.match(
+        / Not as required: imbalance .*, tolerance 100%; no helpful migration was found\./,
+      );
       expect(text).to.contain('drainNodes has nodes that are not in the cluster: pve99.');
     });
 
@@ -108,7 +110,7 @@ describe('cslb plan', () => {
       expect(text).to.match(
         /\d+ guests? must move because of a drain or a required rule, and the plan (takes care of that|leaves \d+ in the wrong place)\./,
       );
-      expect(text).to.match(/ Not as required: spread .*; \d+ migrations would bring it to cpu/);
+      expect(text).to.match(/ Not as required: imbalance .*; \d+ migrations would bring it to \S+ in CPU/);
 
       const json = await optimized('100%', placement, '--output', 'json');
       const report = JSON.parse(json.stdout);

@@ -11,14 +11,11 @@ describe('the summary of a plan that relieves a full node', () => {
     guests: [101, 102, 103].map((vmid) => guest(vmid, 'pve1', { memoryBytes: gib(30) })),
   });
 
-  for (const [strategy, figure] of [
-    ['Cslb', 'imbalance'],
-    ['Optimize', 'spread'],
-  ] as const) {
+  for (const strategy of ['Cslb', 'Optimize'] as const) {
     const plan = () => makePlan(full, settings({ strategy, relieveAbove: { cpu: 0.95, memory: 0.92 } }));
 
-    it(`names the node's use and then the predicted ${figure} in cslb plan, with ${strategy}`, () => {
-      expect(verdict(plan(), plainStyle)).to.match(new RegExp(`pve1 uses .* would bring the ${figure} to `));
+    it(`names the node's use and then the predicted imbalance in cslb plan, with ${strategy}`, () => {
+      expect(verdict(plan(), plainStyle)).to.match(/pve1 uses .* would bring the imbalance to /);
     });
 
     it(`names the node's use and then the predicted imbalance in the policy's conditions, with ${strategy}`, () => {

@@ -140,7 +140,7 @@ describe('cslb validate', () => {
     const { code, stderr } = await run(['-'], text);
     expect(code).to.equal(2);
     expect(stderr).to.equal(
-      "standard input: BalancePolicy 'lab': spec.interval must be a duration such as '5m' or '1h30m', " +
+      "standard input: BalancePolicy 'lab': spec.interval must be a duration in h, m or s, such as '5m' or '1h30m', " +
         "at least 10s and at most 168h; it is '1d'.\n",
     );
   });

@@ -87,7 +87,7 @@ for (const [runner, start] of [
       expect(await run(900)).to.deep.equal([]);
       expect(status().plan?.keptUntil).to.equal('2026-01-01T01:30:00Z');
       expect(readyOf(balancer))
-        .to.include('The plan relieves the CPU of pve1 in the window')
+        .to.include('pve1 ran short of CPU. The plan will run in the migration window')
         .and.not.include('approv');
 
       expect(await run(1_200)).to.deep.equal(moves);
@@ -99,7 +99,7 @@ for (const [runner, start] of [
     it('moves nothing after a burst of 20 minutes', async () => {
       const balancer = await planned(20);
       expect(readyOf(balancer))
-        .to.include('Once the shortage has lasted for an hour, the plan')
+        .to.include('Once that has lasted for an hour, the plan')
         .and.not.include('rrdcached');
       balancer.load.end();
       expect(await balancer.run(2_100)).to.deep.equal([]);
@@ -128,7 +128,7 @@ for (const [runner, start] of [
       load.end();
       await run(1_860);
       expect(await run(900)).to.deep.equal([]);
-      expect(readyOf(balancer)).to.include('The relief cannot start yet').and.not.include('approv');
+      expect(readyOf(balancer)).to.include('The plan cannot start yet').and.not.include('approv');
       isBackedUp = false;
 
       expect(await run(600)).to.deep.equal(moves);
@@ -171,7 +171,7 @@ describe('a relief of CPU that the operator plans', () => {
     const load = overload(balancer.proxmox, 60);
     await balancer.run(1);
     expect(balancer.status().plan?.keptUntil).to.equal(undefined);
-    expect(readyOf(balancer)).to.include('With an approval, the plan relieves the CPU of pve1');
+    expect(readyOf(balancer)).to.include('pve1 ran short of CPU. With your approval, the plan will run');
     const annotations = { 'pve-cslb.io/approve': balancer.status().plan?.id ?? '' };
     balancer.world.apply('lab', { annotations });
     load.end();
@@ -267,7 +267,7 @@ describe('a relief of CPU that the operator plans', () => {
 
     const balanced = status().conditions?.find(({ type }) => type === 'Balanced');
     expect(balanced).to.include({ status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' });
-    expect(balanced?.message).to.match(/^The plan relieves the CPU of pve1 in the window/);
+    expect(balanced?.message).to.match(/^pve1 ran short of CPU\. The plan will run in the migration window/);
   });
 
   it('forgets a delay once its cause has passed, so that the next one gets a whole grace period', async () => {

@@ -11,7 +11,7 @@ const GUEST: ExplainedGuest = {
 
 describe('the explanation of why a guest stays', () => {
   for (const [guest, why] of [
-    [{}, 'db (104) stays on pve1: it may migrate, but the plan does not need it to.'],
+    [{}, 'db (104) stays on pve1: the plan does not need it to migrate.'],
     [
       { reason: 'Stopped' },
       'db (104) stays on pve1: it is stopped, and stopped guests migrate only when their node is drained.',
@@ -94,7 +94,7 @@ describe('the explanation of why a guest stays', () => {
   });
 
   it('says once what keeps it from several nodes', () => {
-    const detail = "rule 'm' of the policy keeps it together with other guests, which are not on that node";
+    const detail = "moving it to that node would separate it from guests of the Affinity rule 'm'";
     const away = ['pve2', 'pve3', 'pve5'];
     const nodes = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => ({ name }));
     const { possible, obstacles } = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);

@@ -83,6 +83,21 @@ describe('what can move, according to the operator', () => {
     );
   });
 
+  it('holds only in principle while a lock keeps a guest in place', async () => {
+    const world = await worldWith(0);
+    const policy = world.policy();
+    const plan = {
+      id: '1-a',
+      time: policy.status?.evaluation?.time,
+      migrations: [],
+      migrationCount: 0,
+      blocked: [{ reason: 'Locked', count: 1 }],
+    };
+    expect(viewOf(world, { ...policy, status: { ...policy.status, plan } }).movability).to.equal(
+      '10 of 10 running guests can move in principle.',
+    );
+  });
+
   it('names the missing target as a condition while failed migrations keep guests off the only target', async () => {
     const world = await worldWith(0, ({ proxmox }) => {
       for (const guest of proxmox.guests.values()) {

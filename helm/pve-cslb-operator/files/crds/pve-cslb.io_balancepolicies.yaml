@@ -172,7 +172,7 @@ spec:
                     - rule: >-
                         self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                         && duration(self) >= duration('10s') && duration(self) <= duration('168h')
-                      message: must be a duration such as '5m' or '1h30m', at least 10s and at most 168h
+                      message: must be a duration in h, m or s, such as '5m' or '1h30m', at least 10s and at most 168h
                 strategy:
                   description: >-
                     Cslb is the default. It gives each node a load score, and moves single guests from busy nodes to
@@ -287,7 +287,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') && duration(self) <= duration('1h')
-                          message: must be a duration such as '15m' or '0s', at most 1h
+                          message: must be a duration in h, m or s, such as '15m' or '0s', at most 1h
                     zfsCache:
                       description: >-
                         The size of each node's ZFS cache (ARC), which counts as free memory, as a quantity from 1Mi
@@ -513,7 +513,7 @@ spec:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                             && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                          message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
+                          message: must be a duration in h, m or s, such as '2h' or '1h30m', at least 1m and at most 168h
                 approvalTimeout:
                   description: >-
                     How long a plan waits for approval before it is replaced, from 1m to 168h. Defaults to `24h`.
@@ -524,7 +524,7 @@ spec:
                     - rule: >-
                         self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                         && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                      message: must be a duration such as '24h' or '90m', at least 1m and at most 168h
+                      message: must be a duration in h, m or s, such as '24h' or '90m', at least 1m and at most 168h
                 stabilization:
                   description: Settings that prevent needless migrations.
                   type: object
@@ -540,7 +540,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') && duration(self) <= duration('168h')
-                          message: must be a duration such as '15m' or '0s', at most 168h
+                          message: must be a duration in h, m or s, such as '15m' or '0s', at most 168h
                     guestCooldown:
                       description: >-
                         How long a guest stays in place after a migration, from 0s to 720h. Failures extend the
@@ -551,7 +551,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') && duration(self) <= duration('720h')
-                          message: must be a duration such as '1h' or '30m', at most 720h
+                          message: must be a duration in h, m or s, such as '1h' or '30m', at most 720h
                     minimumGain:
                       description: >-
                         The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and
@@ -651,7 +651,7 @@ spec:
                         required: [name, type]
                         x-kubernetes-validations:
                           - rule: has(self.guests) != has(self.perTag)
-                            message: "must have either `guests` or `perTag`, such as guests: {tags: [db]}, or perTag: app-*"
+                            message: "must have either `guests` or `perTag`, but not both, such as guests: {tags: [db]}, or perTag: app-*"
                           - rule: "!has(self.across) || self.type == 'Spread' || self.type == 'AntiAffinity'"
                             message: >-
                               must have type Spread or AntiAffinity to set `across`, such as {type: Spread,
@@ -886,7 +886,7 @@ spec:
                           - rule: >-
                               self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                               && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                            message: must be a duration such as '6h' or '90m', at least 1m and at most 168h
+                            message: must be a duration in h, m or s, such as '6h' or '90m', at least 1m and at most 168h
                       timeZone:
                         description: The schedule's time zone, such as `Europe/Berlin`. Defaults to UTC.
                         type: string

@@ -229,7 +229,7 @@ spec:
                     - rule: >-
                         self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                         && duration(self) >= duration('1s') && duration(self) <= duration('168h')
-                      message: must be a duration such as '3m' or '1h30m', at least 1s and at most 168h
+                      message: must be a duration in h, m or s, such as '3m' or '1h30m', at least 1s and at most 168h
                 migration:
                   description: >-
                     Overrides fields of the policy's `migration`, for this maintenance's migrations only.
@@ -290,7 +290,7 @@ spec:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                             && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                          message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
+                          message: must be a duration in h, m or s, such as '2h' or '1h30m', at least 1m and at most 168h
                 stoppedGuestsWithOnboot:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
@@ -415,7 +415,7 @@ spec:
                           - rule: >-
                               self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                               && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                            message: must be a duration such as '6h' or '90m', at least 1m and at most 168h
+                            message: must be a duration in h, m or s, such as '6h' or '90m', at least 1m and at most 168h
                       timeZone:
                         description: The schedule's time zone, such as `Europe/Berlin`. Defaults to UTC.
                         type: string
@@ -444,7 +444,7 @@ spec:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                             && duration(self) >= duration('10m') && duration(self) <= duration('168h')
-                          message: must be a duration such as '2h' or '1h30m', at least 10m and at most 168h
+                          message: must be a duration in h, m or s, such as '2h' or '1h30m', at least 10m and at most 168h
                     reboot:
                       description: >-
                         The time from the reboot until the node is usable, from 5m to 24h. The time in which HA evacuates
@@ -456,7 +456,7 @@ spec:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                             && duration(self) >= duration('5m') && duration(self) <= duration('24h')
-                          message: must be a duration such as '20m' or '1h30m', at least 5m and at most 24h
+                          message: must be a duration in h, m or s, such as '20m' or '1h30m', at least 5m and at most 24h
                     gate:
                       description: How long a node waits at each of `gates`, from 1m to 168h. Defaults to 2h.
                       type: string
@@ -465,7 +465,7 @@ spec:
                         - rule: >-
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                             && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                          message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
+                          message: must be a duration in h, m or s, such as '2h' or '1h30m', at least 1m and at most 168h
                 suspend:
                   description: If true, no migration or reboot starts. Those in flight finish. Defaults to `false`.
                   type: boolean

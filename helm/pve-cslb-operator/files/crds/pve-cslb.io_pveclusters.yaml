@@ -230,7 +230,7 @@ spec:
                     - rule: >-
                         self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                         && duration(self) >= duration('1s') && duration(self) <= duration('5m')
-                      message: must be a duration such as '35s' or '1m30s', at least 1s and at most 5m
+                      message: must be a duration in h, m or s, such as '35s' or '1m30s', at least 1s and at most 5m
                 probeInterval:
                   description: >-
                     How often the operator checks connectivity, version and privileges, from 10s to 1h. Defaults to
@@ -242,7 +242,7 @@ spec:
                     - rule: >-
                         self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                         && duration(self) >= duration('10s') && duration(self) <= duration('1h')
-                      message: must be a duration such as '60s' or '5m', at least 10s and at most 1h
+                      message: must be a duration in h, m or s, such as '60s' or '5m', at least 10s and at most 1h
             status:
               description: The observed state.
               type: object

@@ -95,7 +95,7 @@ function describeRepair(
 ): string | undefined {
   const { problem } = before;
   const from = problem.nodes[source]?.name;
-  if (detour) return `makes room on ${from} for another guest; this guest is planned to move again`;
+  if (detour) return `makes room on ${from} for another guest, and will move once more later`;
   if (isMisplaced(before, unit)) {
     const rule = problem.forbiddenBy[unit];
     return rule === undefined ? `${from} is being drained` : `${rule} requires the guest to leave ${from}`;
@@ -123,7 +123,7 @@ function describeRelief(before: Assignment, { source, purpose }: Migration): str
   const { problem } = before;
   if (at(problem.expected, slotOf(problem, source, resourceIndex(problem, resource))) > 0)
     return `makes room on ${name} for the guests that HA moves`;
-  return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
+  return `relieves ${name}, which ${pressure === undefined ? `uses too much ${RESOURCE_NAMES[resource]}` : describePressure(resource, pressure.share)}`;
 }
 
 function describePreference(

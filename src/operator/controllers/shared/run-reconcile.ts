@@ -1,5 +1,5 @@
 import type { ConditionUpdate } from '../../../api/condition-updates.ts';
-import { type ErrorOutcome, outcomeOfError } from '../../../api/error-outcomes.ts';
+import { type ErrorOutcome, outcomeOfError, withWayOut } from '../../../api/error-outcomes.ts';
 import type { StatusUpdate } from '../../../api/status-store.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { statusEquals } from '../../../kubernetes/runtime/status-writer.ts';
@@ -121,7 +121,7 @@ export async function storeFailure<S>(
   const announced = `${reason}: ${message}`;
   if (scratch.announcedFailure !== announced) {
     scratch.announcedFailure = announced;
-    announce.failed(failure);
+    announce.failed(withWayOut(failure));
     logger[level]({ reason, detail: message }, logMessage);
     logIfUnexpected(logger, error);
   }

@@ -7,7 +7,7 @@ describe('the description of a failover problem', () => {
 
   it('advises more memory if the search has found no answer', () => {
     expect(describeProblem(loss, { ...problem, cause: 'Search' })).to.match(
-      /may have missed some\. To be safe, free or add memory on the other nodes\.$/,
+      /could not try every placement\. To be safe, free or add memory on the other nodes\.$/,
     );
   });
 

@@ -148,14 +148,16 @@ describe('the reason of a migration', () => {
   }
 
   it("states a container's downtime only if every copied disk has a size", () => {
-    expect(reasonOf({ type: 'lxc', ...disks(8) })).to.include('8Gi of disks, with a downtime of about 2m');
+    expect(reasonOf({ type: 'lxc', ...disks(8) })).to.include(
+      '8Gi of disks, with an expected downtime of about 2m',
+    );
     expect(reasonOf({ type: 'lxc', ...UNLIMITED })).to.include(
-      'The migration copies 8Gi of disks and data of unknown size, so its downtime is unknown',
+      'The migration copies at least 8Gi of disks, so its downtime is unknown',
     );
   });
 
   it("admits the copy of a VM's unused disk", () => {
-    expect(reasonOf(UNUSED)).to.match(/The migration copies data of unknown size\.?$/);
+    expect(reasonOf(UNUSED)).to.match(/The migration copies an unknown amount of disk data\.?$/);
   });
 });
 

@@ -125,7 +125,7 @@ describe('Cslb, judging by real use', () => {
     const plan = planFor([using(10, 89), using(10, 89), using(10, 40)], SIZES);
     expect(movesOf(plan)).to.deep.equal(['102 pve3']);
     expect(plan.predicted.value).to.be.above(plan.imbalance.value ?? 1);
-    expect(describeImbalanceChange(plan)).to.match(/^[\d.]+%$/);
+    expect(describeImbalanceChange(plan)).to.match(/^[\d.]+% at present$/);
   });
 
   describe('beside a node that is out of CPU', () => {

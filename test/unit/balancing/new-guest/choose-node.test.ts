@@ -134,7 +134,7 @@ describe('the node for a new guest', () => {
     const app = choose(databases, { tags: ['app'] }, together);
     expect(app.best?.name).to.equal('pve1');
     expect(reasons(app).pve2).to.equal(
-      "possible, but rule 'app' of the policy keeps it together with other guests, which are not on pve2",
+      "possible, but moving it to pve2 would separate it from guests of the Affinity rule 'app'",
     );
     expect(choose(databases, {}, apart).best?.name).to.equal('pve2');
   });

@@ -67,7 +67,7 @@ describe('Optimize, with rules', () => {
 
     expect(movesOf(plan)).to.deep.equal(['101 pve1 pve3', '102 pve2 pve1', '101 pve3 pve2']);
     expect(reasonsOf(plan)[0]).to.equal(
-      'makes room on pve1 for another guest; this guest is planned to move again',
+      'makes room on pve1 for another guest, and will move once more later',
     );
     expect(plan.predicted.value).to.be.closeTo(2 / 32, 1e-9);
   });

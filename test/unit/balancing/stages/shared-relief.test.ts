@@ -50,7 +50,7 @@ describe('the relief that Cslb shares with Optimize', () => {
       expect(planWith(STRAINED, { weights, relieveAbove: { memory: '90%' } }).moves).to.deep.equal([]);
       expect(whyNoLongerPossible(first, STRAINED, preflightSettings(planned))).to.equal(undefined);
       expect(whyNoLongerPossible(first, fuller, preflightSettings(planned))).to.equal(
-        'it would take pve1 above 92.0% of its memory',
+        'it would take pve1 above 92.0% of its memory, the limit for a target',
       );
     });
   }

@@ -39,7 +39,11 @@ describe('kubectl cslb plan', () => {
     ['is a dry run', { mode: 'DryRun' }, 'To migrate guests, set '],
     ['is running', { mode: 'Automatic' }, '1 migration in flight'],
     ['is on hold: the policy is suspended', { suspend: true }, 'until it is resumed'],
-    ['is on hold', { mode: 'Automatic', stabilization: { window: '1h' } }, 'if the imbalance lasts until'],
+    [
+      'has not started yet',
+      { mode: 'Automatic', stabilization: { window: '1h' } },
+      'if the imbalance lasts until',
+    ],
   ] as const) {
     it(`has three lines above the table of a plan that ${state}, and the rest below`, async () => {
       const { above, below } = await shownPlan(await evaluated(spec));

@@ -24,7 +24,7 @@ async function verdictOf(...question: Parameters<typeof check>): Promise<string>
 const MOVE = planned('101 pve1 pve2');
 
 describe('the preflight check of a migration whose plan counted on room on its target', () => {
-  const LACK = 'guest 201 must first leave pve2 to make room';
+  const LACK = 'guest 201 has not left pve2 to make room for it';
   const relieveAbove = { memory: 0.5, cpu: 1 };
   const leaving = planned('201 pve2 pve3');
   const left = (traits: object): Partial<Run> => ({
@@ -64,7 +64,7 @@ describe('the preflight check of a migration whose plan counted on room on its t
 });
 
 describe("the preflight check of Optimize's headroom", () => {
-  const FULL = 'it would take pve2 above 50.0% of its memory';
+  const FULL = 'it would take pve2 above 50.0% of its memory, the limit for a target';
   const planBasis = {
     relieves: [],
     isSharedRelief: false,

@@ -46,7 +46,7 @@ describe('the departure that makes room for a guest', () => {
 });
 
 describe('the preflight check of a guest that fits its target', () => {
-  const STAYED = 'guest 999 must first leave pve2 to make room';
+  const STAYED = 'guest 999 has not left pve2 to make room for it';
   const EARLIER = planned('102 pve1 pve2');
 
   it('refuses the guest in return for one that has stayed', async () =>
@@ -60,7 +60,7 @@ describe('the preflight check of a guest that fits its target', () => {
 
   it('refuses the second of two guests that make room together, if the first has stayed', async () => {
     expect(await verdictOf([EARLIER, MOVE, RETURN], BALANCE)).to.equal(
-      'guest 102 must first leave pve1 to make room',
+      'guest 102 has not left pve1 to make room for it',
     );
     expect(await verdictOf([EARLIER, MOVE], BALANCE)).to.equal('Clear');
   });

@@ -107,7 +107,7 @@ describe("a policy's conditions", () => {
       [{ proposal: { delay, approved: true } }],
     ],
     [
-      'of pve1 in the window',
+      'will run in the migration window',
       'a stored relief that awaits a window',
       [relief(KEPT), { ...relief(STORED), ...outside }],
       [relief(STORED), { ...relief(), ...outside }],

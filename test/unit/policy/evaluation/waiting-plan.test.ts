@@ -224,7 +224,9 @@ describe('a relief that waits for a window', () => {
     describeWindowRelief(policy as Policy, storedPlan(live), basisOf(live), new Map());
 
   it('is described as outlasting its load only if it relieves a CPU', () => {
-    expect(described(OVERLOADED)).to.match(/^Once the shortage has lasted .* ended by then\.$/);
+    expect(described(OVERLOADED)).to.match(
+      /^pve1 ran short of CPU\. Once that has lasted .* over by then\.$/,
+    );
     expect(described(FULL)).to.equal(undefined);
     expect(startCondition(basisOf(FULL))).to.equal('still needed and harmless');
   });

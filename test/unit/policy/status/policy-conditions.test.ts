@@ -83,7 +83,11 @@ describe('the conditions of a policy', () => {
     );
     const moving = { ...plan, migrations: imbalanced.migrations };
     expect(messageOf(evaluatedConditions(moving, acting, undefined), 'Balanced')).to.match(
-      /^3 guests must move .* is within the tolerance of [\d.]+%\. The plan has 1 migration, to bring the imbalance to [\d.]+%\.$/,
+      /^3 guests must move .* is within the tolerance of [\d.]+%\. The plan has 1 migration, which will not change the imbalance\.$/,
+    );
+    const lowering = { ...moving, imbalance: { ...moving.imbalance, value: 0.1, tolerance: 0.2 } };
+    expect(messageOf(evaluatedConditions(lowering, acting, undefined), 'Balanced')).to.match(
+      /The plan has 1 migration, to bring the imbalance to [\d.]+%\.$/,
     );
     const stuck: Plan = {
       ...plan,

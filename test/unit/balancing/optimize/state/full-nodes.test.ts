@@ -26,7 +26,7 @@ describe('a node above relieveAbove', () => {
       { name: 'pve1', resource: 'memory', usedShare: 0.93, relieveAbove: 0.9 },
     ]);
     expect(movesOf(plan)).to.deep.equal(['101 pve1 pve2']);
-    expect(plan.migrations[0]?.reason).to.match(/^relieves pve1, which is too full: /);
+    expect(plan.migrations[0]?.reason).to.match(/^relieves pve1, which uses too much memory: /);
     const without = planOptimize(loaded(NODES, full), optimize({ tolerance: 0.2 }));
     expect(without).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
   });

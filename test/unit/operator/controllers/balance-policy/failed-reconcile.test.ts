@@ -58,6 +58,13 @@ describe('a policy that cannot do its job', () => {
     expectConsistentRecord(world);
   });
 
+  it('says in the Event of a failed read that the work resumes by itself', async () => {
+    const world = createSerialPolicyWorld();
+    world.proxmox.fail('readInventory', 'Unreachable');
+    await world.run(MINUTE_MS, () => world.events.length > 0);
+    expect(world.events[0]?.message).to.match(/ The work resumes by itself once this clears\.$/);
+  });
+
   it('follows its migrations while its PveCluster is not ready but responds', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);

@@ -62,13 +62,27 @@ describe('a policy that drains nodes', () => {
       .and.not.include('Imbalance');
   });
 
+  it('announces the purpose of a plan that does not lower the imbalance, and otherwise only the figures', async () => {
+    const announcement = async (world: PolicyWorld, policy: object) => {
+      world.apply('lab', policy);
+      await world.run(MINUTE, () => inFlight(world).length > 0);
+      return world.events.find(({ reason }) => reason === 'Planned')?.message;
+    };
+    expect(await announcement(createPolicyWorld(4), drain('pve1'))).to.include(
+      '. pve1 is being drained. Imbalance: ',
+    );
+    expect(await announcement(createPolicyWorld(), { spec: { strategy: 'Optimize' } })).to.match(
+      /(\)|more)\. Imbalance: /,
+    );
+  });
+
   it('reports during the run which guests cannot leave, and why', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { lock: 'backup' });
     world.apply('lab', drain('pve1'));
     await world.run(MINUTE, () => inFlight(world).length > 0 && drained(world) === 'False Migrating');
     expect(messageOf(world, 'Drained')).to.match(
-      /^\d migrations? in flight, \d to come\..* As of the last evaluation: pve1 still has 8 guests\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
+      /^\d migrations? in flight, \d to come\..* The next evaluation checks the drain again\. The last one found: pve1 still has 8 guests\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
     );
   });
 

@@ -128,7 +128,7 @@ describe('planned migrations that depend on each other', () => {
       world.proxmox.course(401, { exitStatus: 'migration aborted' });
       await world.run(10 * MINUTE, () => dropped(world).length > 0);
       expect(tasksOf(world)).to.deep.equal(['401 pve3 pve4']);
-      expect(dropped(world)[0]).to.include('guest 401 must first leave pve3 to make room');
+      expect(dropped(world)[0]).to.include('guest 401 has not left pve3 to make room for it');
     });
   });
 
