@@ -259,8 +259,8 @@ async function balanceOnce(
       readsInBackground: false,
       clock: io.clock,
     });
-    // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
-    await proxmox.probe(signal);
+    // The first inventory needs the sizes of the ZFS caches, which these histories have.
+    await proxmox.readNodeHistories(signal);
     await runBalance({
       proxmox,
       missingHistory: cluster.missingHistory,

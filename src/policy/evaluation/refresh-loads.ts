@@ -53,8 +53,9 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
 /** Records the effect of a command's run if the statistics are fresh already, because the next run may be days away. */
 export async function recordRunEffect(context: EvaluationContext): Promise<void> {
   const { policy, store } = context.record;
-  if (policy.status.unmeasuredRun === undefined || (await readStatisticsDelayMs(context)) > 0) return;
+  if (policy.status.unmeasuredRun === undefined) return;
   const inventory = await readQuorateInventory(context);
+  if ((await readStatisticsDelayMs(context, inventory.proxmoxTime)) > 0) return;
   const request = { ...policy, inventory, others: context.others(), isRequested: false };
   const { plan } = await measurePolicy(context.planning, request, context.scratch);
   const reading = { plan, inventory, isMaintaining: context.nodeInMaintenance() !== undefined };

@@ -5,9 +5,9 @@ import { isOperatorError } from '../../lib/errors.ts';
 import type { HostMemory } from '../inventory/host-memory.ts';
 import { observeLoads } from '../loads/load-store.ts';
 import { readClusterStatus } from '../responses/cluster.ts';
-import { clusterResources, isGuest } from '../responses/cluster-resources.ts';
+import { clusterResources, isGuest, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';
-import { bind, type ProxmoxReader } from '../responses/reader.ts';
+import { bind, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { object, text } from '../responses/schema.ts';
 import { readIdentity } from './identity.ts';
 import {
@@ -75,14 +75,6 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling
     .toSorted();
   const responses = [versionResponse, permissionsResponse, status, resourcesResponse];
   const identity = await readIdentity(bound, status.corosync, responses);
-  if (sampling?.hostMemory.isNew()) {
-    // Read the VMs' host memory use once, because the first load sample needs it. Later, `readInventory`
-    // keeps these values up to date.
-    const { hostMemory, clock } = sampling;
-    await withTimeout({ clock, milliseconds: HOST_MEMORY_TIMEOUT_MS }, signal, (limited) =>
-      hostMemory.refresh(bind(reader, limited), resources, online, resourcesResponse.proxmoxTime),
-    ).catch(() => signal.throwIfAborted());
-  }
   return {
     version: versionResponse.data.version,
     ...identity,
@@ -98,11 +90,37 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling
         listedBootTime(Number(uptime), resourcesResponse.proxmoxTime),
       ]),
     ),
-    loads: observeLoads(resources, sampling?.hostMemory.estimate(resources)),
+    loads: await sampleLoads(reader, resourcesResponse, signal, sampling),
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,
     ...(rebootsWithoutLock && { rebootsWithoutLock }),
     proxmoxTime: Math.min(versionResponse.proxmoxTime, status.proxmoxTime, resourcesResponse.proxmoxTime),
   };
+}
+
+/** Reads only the loads of a probe, in one request. */
+export async function probeLoads(reader: ProxmoxReader, signal: AbortSignal, sampling: HostMemorySampling) {
+  const response = await bind(reader, signal).read(clusterResources, '/cluster/resources');
+  return { loads: await sampleLoads(reader, response, signal, sampling), proxmoxTime: response.proxmoxTime };
+}
+
+async function sampleLoads(
+  reader: ProxmoxReader,
+  { data: resources, proxmoxTime }: ProxmoxResponse<readonly ResourceEntry[]>,
+  signal: AbortSignal,
+  sampling: HostMemorySampling | undefined,
+) {
+  if (sampling?.hostMemory.isNew()) {
+    // Read the VMs' host memory use once, because the first load sample needs it. Later, `readInventory`
+    // keeps these values up to date.
+    const { hostMemory, clock } = sampling;
+    const onlineNames = resources
+      .filter(({ type, status }) => type === 'node' && status === 'online')
+      .map(({ node }) => String(node));
+    await withTimeout({ clock, milliseconds: HOST_MEMORY_TIMEOUT_MS }, signal, (limited) =>
+      hostMemory.refresh(bind(reader, limited), resources, onlineNames, proxmoxTime),
+    ).catch(() => signal.throwIfAborted());
+  }
+  return observeLoads(resources, sampling?.hostMemory.estimate(resources));
 }

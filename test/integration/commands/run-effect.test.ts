@@ -48,6 +48,22 @@ describe('cslb history', () => {
     ]);
   });
 
+  it('reads its privileges once, and the version only with them, in a first run that records its effect', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [9, 9]) });
+    site.setMode('Automatic');
+    const earlierCount = site.simulator.requests().length;
+    await site.cron();
+    const paths = site.simulator
+      .requests()
+      .slice(earlierCount)
+      .map(({ path }) => path);
+    expect(paths.filter((path) => ['/version', '/access/permissions'].includes(path))).to.have.members([
+      '/version',
+      '/access/permissions',
+    ]);
+    expect((await pairsOf(site)).map(Boolean)).to.deep.equal([true]);
+  });
+
   for (const [minutes, hasPair] of [
     [15, true],
     [120, false],
