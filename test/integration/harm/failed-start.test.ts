@@ -75,6 +75,17 @@ describe('a policy whose container does not start on its target', () => {
     expect(site.migrations.at(-1)?.target).to.equal('pve2');
   });
 
+  it('keeps the target open if the owner migrates the container to a third node days later', async () => {
+    const site = await failOnce();
+    await site.pass(15);
+    await site.passWithoutOperator(2 * DAY_MINUTES);
+    await site.pass(5);
+    site.control.bulkMigrate('pve1', [101], 'pve3');
+    await site.pass(20);
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve3', []]);
+    expect(site.ready()).to.contain('tolerance').and.not.contain('pve2 receives no guests');
+  });
+
   it('names the target in Ready and in the gauge until that node has booted again', async () => {
     const site = await failOnce();
     function samples() {
