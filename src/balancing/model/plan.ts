@@ -189,19 +189,14 @@ export interface PlannedMigration {
   readonly companions: readonly Companion[];
   /** What the migration is for, in a sentence. A stored plan may lack it. */
   readonly purpose?: string;
-  /** The one figure that best supports the purpose, in a sentence. A stored plan lacks it. */
-  readonly evidence?: string;
+  /** The one figure that best supports the purpose, in a sentence, or null if no figure does. A stored plan lacks it. */
+  readonly evidence?: string | null;
   /** A message that explains the choice of guest and target, with all its numbers. */
   readonly reason: string;
   /** Whether the measured use asks for no migration at this point, and only an estimate of the demand does. */
   readonly restsOnEstimate?: boolean;
   /** Set for a migration of `Plan.forecast`. */
   readonly isForecast?: true;
-}
-
-/** Returns the reason that a status stores. It is short, because `kubectl describe` prints up to 50 of them. */
-export function storedReason({ purpose, evidence, reason }: PlannedMigration): string {
-  return purpose === undefined || evidence === undefined ? reason : `${purpose} ${evidence}`.trimEnd();
 }
 
 /** Returns the final target of each migrated guest by VMID, including companions. */

@@ -5,7 +5,7 @@ import type {
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
-import { type PlannedMigration, storedReason } from '../../balancing/model/plan.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -63,6 +63,12 @@ export type OutcomeName = (typeof OUTCOMES)[number];
 
 export function entryId(planId: string, vmid: number, suffix: string): string {
   return `${planId}-${vmid}-${suffix}`;
+}
+
+/** Returns the reason that a status stores. It is short, because `kubectl describe` prints up to 50 of them. */
+export function storedReason({ purpose, evidence, reason }: PlannedMigration): string {
+  if (purpose === undefined || evidence === undefined) return reason;
+  return evidence === null ? purpose : `${purpose} ${evidence}`;
 }
 
 /** Returns the plan's part of an `entryId`. */

@@ -14,7 +14,6 @@ import {
   type PlannedLoad,
   type PlannedMigration,
   type SkippedGuest,
-  storedReason,
   targetsOf,
 } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -26,6 +25,7 @@ import {
   movedBytes,
   withinCompanionLimit,
 } from '../../migrations/record/companions.ts';
+import { storedReason } from '../../migrations/record/migration-record.ts';
 import { nodeFailoverStatus } from './node-loss-condition.ts';
 
 /**

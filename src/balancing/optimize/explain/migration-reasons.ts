@@ -169,13 +169,13 @@ function describePreparation({ nodes }: Problem, { source }: Migration, later: r
 
 /**
  * Describes how the migration changes one resource of its source: the one that it relieves, or else the one in which
- * the source exceeds the target the most. Returns no text if the figure stays the same.
+ * the source exceeds the target the most. Returns null if the figure stays the same.
  */
 function describeMainEffect(
   before: Assignment,
   after: Assignment,
   { source, target, purpose }: Migration,
-): string {
+): string | null {
   const { resources, nodes } = before.problem;
   const [here, there] = [utilizationOf(before, source), utilizationOf(before, target)];
   const gaps = here.map((fraction, resource) => fraction - (there[resource] ?? 0));
@@ -185,7 +185,7 @@ function describeMainEffect(
   const [from, to] = [here[main] ?? 0, utilizationOf(after, source)[main] ?? 0].map((each) =>
     formatPercent(each),
   );
-  if (from === to) return '';
+  if (from === to) return null;
   return `Expected ${RESOURCE_NAMES[resources[main]?.name ?? 'memory']} use of ${nodes[source]?.name}: ${from} → ${to}.`;
 }
 

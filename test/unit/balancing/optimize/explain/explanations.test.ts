@@ -1,6 +1,7 @@
 import { expect } from 'chai';
-import { type Plan, storedReason } from '../../../../../src/balancing/model/plan.ts';
+import type { Plan } from '../../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../../src/balancing/optimize/optimize.ts';
+import { storedReason } from '../../../../../src/migrations/record/migration-record.ts';
 import { haService } from '../../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../../support/balancing/placement-settings.ts';
@@ -33,6 +34,7 @@ describe("Optimize's reason for a migration", () => {
     const guests = [vm(101, 'pve1', 0, 0, { status: 'stopped' })];
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement: { drainNodes: ['pve1'] } }));
 
+    expect(plan.migrations.map(({ evidence }) => evidence)).to.deep.equal([null]);
     expect(plan.migrations.map(storedReason)).to.deep.equal(['pve1 is being drained.']);
   });
 
