@@ -5,8 +5,9 @@ import { formatTime } from '../lib/timestamp.ts';
 import { pendingPlan } from '../policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
-import type { PlanHeading, PlanView } from './cluster-view.ts';
-import { approvalState, describePause, keptReliefNodes, readyOf } from './readiness.ts';
+import { hidesActivity } from './cluster-headline.ts';
+import { isOutdated, type PlanHeading, type PlanView, type ProblemView } from './cluster-view.ts';
+import { approvalState, describePause, keptReliefNodes } from './readiness.ts';
 import { storedJob } from './stored-job.ts';
 
 const MAX_NAMED_MIGRATIONS = 3;
@@ -16,8 +17,8 @@ interface ShownPlan {
   readonly policy: StoredPolicy;
   readonly plan: PlanStatus;
   readonly view: PlanView;
-  /** Whether the operator has stopped updating the status. */
-  readonly isStale: boolean;
+  /** The problems that the view lists above the heading. */
+  readonly problems: readonly ProblemView[];
 }
 
 /** Returns the state and the effect of a plan, with which `kubectl cslb plan` and the web UI open. */
@@ -46,9 +47,9 @@ export function describeNextMigrations({ migrations, count }: PlanView): string 
   return `Move ${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}.`;
 }
 
-function describeState({ policy, view, isStale }: ShownPlan): string {
+function describeState({ policy, view, problems }: ShownPlan): string {
   const { metadata, status = {} } = policy;
-  if (isStale) return 'may be outdated because of the problem above';
+  if (isOutdated(problems)) return 'may be outdated because of the problem above';
   if (isSuspended(policy)) return `is on hold: the policy is ${describePause(policy)}`;
   if (status.activity === 'Migrating') return 'is running';
   if (status.activity === 'Settling') return describeEnd(view);
@@ -58,7 +59,7 @@ function describeState({ policy, view, isStale }: ShownPlan): string {
   if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';
   const relieved = keptReliefNodes(policy);
   if (relieved) return `waits to relieve ${relieved} in a migration window`;
-  if (readyOf(policy).status === 'False') return 'is on hold because of the problem above';
+  if (hidesActivity(problems)) return 'is on hold because of the problem above';
   return status.activity === 'DryRun' ? 'is a dry run' : 'has not started yet';
 }
 

@@ -16,13 +16,7 @@ import {
   type VisibleObjects,
 } from './cluster-facts.ts';
 import { hidesActivity, leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
-import {
-  type ClusterView,
-  type GuestWork,
-  isOutdated,
-  type PlanView,
-  type PolicyView,
-} from './cluster-view.ts';
+import type { ClusterView, GuestWork, PlanView, PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames, unavailableNodes } from './current-nodes.ts';
 import { guestFates } from './guest-fates.ts';
 import { viewGuestHolds } from './guest-holds.ts';
@@ -77,7 +71,7 @@ function headingFields(facts: StoredClusterFacts, shown: PlanAndProblems, now: n
   const view = leadingPlan(facts, shown);
   if (!policy || !plan?.migrationCount || !view) return {};
   return {
-    planHeading: planHeading({ name, policy, plan, view, isStale: isOutdated(shown.problems) }, now),
+    planHeading: planHeading({ name, policy, plan, view, problems: shown.problems }, now),
     why: summarizeCluster(facts, now, { messageOf: readyRemarks, noteOf: noteBesideButton }).why,
   };
 }

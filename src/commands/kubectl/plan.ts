@@ -72,8 +72,8 @@ function planSections(
   const { io, style, wrap, commandFor } = request;
   const now = io.clock.now();
   const table = tableViewOf(io, style);
-  const { warnings, activity, isStale } = verdictLines(facts, request, { messageOf: readyRemarks });
-  const heading = planHeading({ ...shown, name: facts.name, isStale }, now);
+  const { warnings, activity, isStale, problems } = verdictLines(facts, request, { messageOf: readyRemarks });
+  const heading = planHeading({ ...shown, name: facts.name, problems }, now);
   const movability = isStale
     ? undefined
     : summarizeMovability(policy.status?.movability, true, policy.status?.plan?.blocked);

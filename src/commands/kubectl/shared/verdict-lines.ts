@@ -43,6 +43,7 @@ export function verdictLines(
   ];
   return {
     isStale,
+    problems,
     /** The problems, and the policy's warnings. */
     warnings,
     /** The warnings. Without a problem, they follow whether the cluster is balanced, and otherwise a stop. */

@@ -58,6 +58,22 @@ describe('kubectl cslb plan', () => {
     });
   }
 
+  for (const [situation, reason, state] of [
+    ['a rule conflict, which stops no plan', 'RuleConflict', 'is a dry run'],
+    ['a cause that is not listed as a problem', 'Progressing', 'is a dry run'],
+    ['a problem that stops balancing', 'Unreachable', 'is on hold because of the problem above'],
+  ] as const) {
+    it(`says that a plan ${state} if the policy is not ready for ${situation}`, async () => {
+      const world = await evaluated({ mode: 'DryRun' });
+      const policy = world.policy();
+      const conditions = (policy.status?.conditions ?? []).map((each) =>
+        each.type === 'Ready' ? { ...each, status: 'False' as const, reason } : each,
+      );
+      const { above } = await shownPlan(world, { ...policy, status: { ...policy.status, conditions } });
+      expect(above.join(' ')).to.include(` ago) ${state}.`);
+    });
+  }
+
   for (const [outcome, state] of [
     ['Succeeded', 'has been carried out'],
     ['Failed', 'has ended with a failed migration'],
