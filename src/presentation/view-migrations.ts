@@ -46,12 +46,17 @@ export function clusterHistory(sources: HistorySources): readonly PastMigration[
  */
 export function viewPlan(owners: Owners): PlanView | undefined {
   const { policy, maintenances } = owners;
-  const { status = {} } = policy ?? {};
   const maintenance =
     maintenances.find((each) => each.status?.migrations?.length) ??
     maintenances.find((each) => each.status?.node !== undefined);
-  if (maintenance && !status.migrations?.length) return maintenancePlan(maintenance);
-  const plan = policyPlan(status);
+  return maintenance && !policy?.status?.migrations?.length
+    ? maintenancePlan(maintenance)
+    : viewPolicyPlan(owners);
+}
+
+/** Returns the policy's own plan, even during a maintenance. Undefined if there is none or it is outdated. */
+export function viewPolicyPlan(owners: Owners): PlanView | undefined {
+  const plan = policyPlan(owners.policy?.status ?? {});
   return plan.migrations.length === 0 || isPlanOutdated(owners) ? undefined : plan;
 }
 

@@ -7,7 +7,7 @@ import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
 import { approvalState, isPlanOutdated, readyRemarks } from '../../presentation/readiness.ts';
 import { describePlanExpiry, describePlanState, relativeTime } from '../../presentation/relative-time.ts';
-import { viewPlan } from '../../presentation/view-migrations.ts';
+import { viewPlan, viewPolicyPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
@@ -50,7 +50,7 @@ interface PlanRequest extends PolicyCommandInput {
 
 function clusterLines(policy: StoredPolicy, facts: ClusterFacts, request: PlanRequest): readonly string[] {
   const plan = policy.status?.plan;
-  const view = isPlanOutdated(facts) ? undefined : viewPlan({ policy, maintenances: [] });
+  const view = viewPolicyPlan(facts);
   const sections =
     plan && plan.migrationCount > 0 && view
       ? planSections({ policy, plan, view }, facts, request)
