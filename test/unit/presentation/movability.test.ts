@@ -88,7 +88,8 @@ describe('what can move, according to the operator', () => {
     const policy = world.policy();
     const plan = {
       id: '1-a',
-      time: policy.status?.evaluation?.time,
+      time: policy.status?.lastEvaluationTime ?? '',
+      strategy: policy.spec.strategy,
       migrations: [],
       migrationCount: 0,
       blocked: [{ reason: 'Locked', count: 1 }],
