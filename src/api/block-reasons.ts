@@ -69,7 +69,7 @@ export const BLOCK_REASONS = {
   HardToMigrate:
     'An earlier migration did not converge, paused it for too long or may have harmed it, so balancing leaves it alone for 30 days.',
   MovedBack: 'Another Proxmox user keeps moving guests back, so balancing leaves it alone for seven days.',
-  LeftLately: 'It left its only possible target less than 24 hours ago, and may not move back so soon.',
+  LeftLately: 'The only node that could take it is one that it left less than 24 hours ago.',
   StorageFull: 'No target node has space for its local disks.',
   NoGain: 'Moving it would not improve the balance.',
 } as const;

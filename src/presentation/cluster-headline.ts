@@ -227,7 +227,7 @@ function describePolicy(name: string, policy: PolicyFacts, why: string): Headlin
   }
   if (approvalState(policy) === 'Approved') return state('Paused', `has an approved plan: ${planned}`);
   const relieved = keptReliefNodes(policy);
-  if (relieved) return state('Paused', `waits to relieve ${relieved} in a migration window: ${planned}`);
+  if (relieved) return state('Paused', `has a waiting plan to relieve ${relieved}: ${planned}`);
   const fault = FAULTS[status.evaluation?.strategyFault?.kind ?? ''];
   if (fault?.balanced.includes(balanced)) return state(fault.indicator, fault.text);
   if (balanced !== 'False') return state(balanced === 'True' ? 'Good' : 'Unknown', balance);

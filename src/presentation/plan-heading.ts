@@ -58,7 +58,7 @@ function describeState({ policy, view, problems }: ShownPlan): string {
   const approval = approvalState(policy);
   if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';
   const relieved = keptReliefNodes(policy);
-  if (relieved) return `waits to relieve ${relieved} in a migration window`;
+  if (relieved) return `is waiting to relieve ${relieved}`;
   if (hidesActivity(problems)) return 'is on hold because of the problem above';
   return status.activity === 'DryRun' ? 'is a dry run' : 'has not started yet';
 }

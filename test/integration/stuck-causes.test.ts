@@ -372,7 +372,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /The strategy Cslb moves guests only to even out the load, so switch to Optimize\. But Optimize alone would not be enough\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
+      /The strategy Cslb moves guests only to even out the load, so switch to Optimize\. Optimize would then meet a second obstacle\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });

@@ -79,7 +79,7 @@ function describeEmptyPlan(plan: Plan): string {
   const { result, countsTowardsDailyLimit, cpuSpread, imbalance, unmet, cutShort } = plan;
   if (result.kind === 'Exhausted')
     return unmet.before > 0 && !cutShort
-      ? 'But Optimize alone would not be enough'
+      ? 'Optimize would then meet a second obstacle'
       : 'Optimize finds no migration either';
   if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {

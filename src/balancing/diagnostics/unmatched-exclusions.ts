@@ -32,7 +32,7 @@ export function findUnmatchedExclusions(
 
 export function describeNoMatch(entries: readonly string[], isUncertain: boolean, none = 'nothing'): string {
   const phrase = entries.length === 1 ? 'has an entry that matches' : 'has entries that match';
-  return `${phrase} ${isUncertain ? 'none of the guests that can be read at present' : none}`;
+  return `${phrase} ${isUncertain ? 'no guest so far (some guests cannot be read at present)' : none}`;
 }
 
 /** Returns one problem that lists the entries, or no problem if there are no entries. */

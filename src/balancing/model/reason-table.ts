@@ -21,7 +21,7 @@ const TIED_TO_NODE = reason(
   'Lasting',
   'Ties',
   (tie: { detail: string; setting: string; isOfTool?: true; isUncertain?: boolean; isUnread?: true }) =>
-    tie.isOfTool ? tie.detail : `${tie.detail} (${tie.setting} allows the move)`,
+    tie.isOfTool ? tie.detail : `${tie.detail} (${tie.setting} would allow the move)`,
   ({ isUnread }) => isUnread && { nature: 'Passing', group: 'Ties' },
 );
 

@@ -128,8 +128,8 @@ function settingsAfter(
   };
 }
 
-const LATER_STEP = 'earlier moves are not enough:';
-const BY_ESTIMATE = 'earlier moves are probably not enough:';
+const LATER_STEP = 'at this step,';
+const BY_ESTIMATE = `${LATER_STEP} it is likely that`;
 
 /** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */
 function asLaterRound(round: Plan, premise: string): Plan {

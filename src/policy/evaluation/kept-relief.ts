@@ -116,7 +116,7 @@ export function describeWindowRelief(
   const nodes = cpuReliefNodes(basis);
   if (nodes.length === 0) return undefined;
   const shortage = `${abbreviateList(nodes)} ran short of CPU.`;
-  const outlook = 'plan will run in the migration window, even if the shortage is over by then.';
+  const outlook = 'plan will run even if the shortage ends while it waits.';
   if (isBoundForWindow(plan)) return `${shortage} The ${outlook}`;
   if (spec.mode === 'Approve') return `${shortage} With your approval, the ${outlook}`;
   const unreadNodes = nodes.filter((node) => shortages.has(node) && shortages.get(node) === undefined);

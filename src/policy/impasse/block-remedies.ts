@@ -1,6 +1,8 @@
 import type { BlockKind } from '../../balancing/model/block.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
+import { manualUrl } from '../../lib/manual.ts';
+import { present } from '../../lib/text/listing.ts';
 
 /** What ends each reason why a guest stays. The table in docs/reference/status.md is checked against this. */
 export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
@@ -25,7 +27,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   HaUnclear: 'If that lasts, check `ha-manager status` and the HA rules.',
   HaState: 'Check `ha-manager status`.',
   MovesWithOthers:
-    'Change the HA rule that ties them together. Or use the strategy Optimize, which moves these guests together if each of them may move.',
+    'Change the HA rule that ties them together. Only the strategy Optimize moves such guests together, and only if each of them may move.',
   OthersFollow:
     'Change the HA rule that keeps the two guests apart, or the rule that makes the other guest prefer this node.',
   HaNodeAffinity: 'Change the HA rule.',
@@ -39,7 +41,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   FurtherApart: 'To allow the move, give the rule `enforcement: Preferred`.',
   BreaksPreferredRule: 'To allow the move, change or remove that rule in `placement.rules`.',
   JoinsControlPlane:
-    'To allow the move, add a Proxmox node. If its present node is overloaded, you can stop other guests there instead. If not, you can accept the imbalance by raising the tolerance.',
+    'To allow the move, add a Proxmox node. Otherwise, stop other guests on an overloaded node, or accept the imbalance by raising the tolerance.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove that dependency, or allow the move by listing its kind in `migration.ignoreTies`.',
@@ -62,13 +64,17 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   TargetUnavailable: 'Wait, or bring another node into service.',
   Overcommitted: 'Shrink guests, or raise `placement.overcommit`.',
   NoRoom: 'Add memory to a target node, or stop guests there.',
-  HardToMigrate:
-    'To end the wait sooner, fix the cause that the history shows, and then empty the list `hardToMigrate` in each status or state file.',
-  MovedBack:
-    "Exclude the guest, or make that user's tool ignore which node a guest is on. To end the wait sooner, empty the list `movedBack` in the status or state file.",
-  LeftLately: 'That wait ends by itself.',
+  HardToMigrate: 'The history shows what happened, and the wait ends by itself.',
+  MovedBack: "Exclude the guest, or make that user's tool ignore which node a guest is on.",
+  LeftLately: 'It may move back once those 24 hours are over.',
   StorageFull: "Free space on a target's storage.",
   NoGain: 'If that holds for every guest, you can accept the imbalance by raising the tolerance.',
+};
+
+/** Where the manual says how to end each wait that lasts for days. */
+const LONG_WAIT_PAGES: Readonly<Partial<Record<BlockKind, string>>> = {
+  HardToMigrate: manualUrl('docs/guides/migrations.md#downtime'),
+  MovedBack: manualUrl('docs/guides/migrations.md#other-tools-that-migrate-guests'),
 };
 
 const BIND_MOUNT_REMEDY =
@@ -76,7 +82,11 @@ const BIND_MOUNT_REMEDY =
 
 /** Says what ends the reason why a guest stays, for a policy and for a drain alike. */
 export function adviseOnBlock(block: BlockKind, guest: Pick<Guest, 'type'> | undefined): string {
-  return block === 'LocalImage' && guest?.type === 'lxc' ? BIND_MOUNT_REMEDY : BLOCK_REMEDIES[block];
+  if (block === 'LocalImage' && guest?.type === 'lxc') return BIND_MOUNT_REMEDY;
+  const page = LONG_WAIT_PAGES[block];
+  return present([BLOCK_REMEDIES[block], page && `To end the wait sooner, see ${page} for the steps.`]).join(
+    ' ',
+  );
 }
 
 /** What ends each kind of tie. The table in docs/guides/node-ties.md is checked against this. */

@@ -77,7 +77,7 @@ export function withDrained(
   const isCurrent = status.observedGeneration === generation && balance.status !== 'Unknown';
   const lastFinding = isCurrent ? status.evaluation?.notDrained : undefined;
   if (lastFinding === undefined) return [...updates, { ...balance, type: 'Drained', status: 'Unknown' }];
-  const message = `${balance.message} The next evaluation checks the drain again. The last one found: ${lastFinding}`;
+  const message = `${balance.message} As of the last evaluation: ${lastFinding}`;
   return [...updates, { ...balance, type: 'Drained', status: 'False', message }];
 }
 

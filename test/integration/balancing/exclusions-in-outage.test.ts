@@ -60,7 +60,7 @@ for (const [outage, setOutage] of Object.entries(OUTAGES)) {
       await world.pass(WHILE_MS);
 
       expect(warningsOf(world)).to.deep.equal([
-        'In spec.exclusions, `names` has an entry that matches none of the guests that can be read at present: lion.',
+        'In spec.exclusions, `names` has an entry that matches no guest so far (some guests cannot be read at present): lion.',
       ]);
     });
   });

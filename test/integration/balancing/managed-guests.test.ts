@@ -335,7 +335,7 @@ describe('guests that another tool manages', function () {
     const { env } = await labs.start({ nodes, storages, guests, backupJobs });
     const output = oneLine((await runCslb(['plan'], { env })).stdout);
     expect(output).to.match(
-      /ignoreTies: \[(BackupJob, HostResource|HostResource, BackupJob)\] allows the move/,
+      /ignoreTies: \[(BackupJob, HostResource|HostResource, BackupJob)\] would allow the move/,
     );
     expect(output).not.to.include('but only with');
   });

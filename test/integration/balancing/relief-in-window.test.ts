@@ -26,7 +26,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
         expect(moved()).to.deep.equal([]);
         expect(ready())
           .to.include('opens at 2026-01-05T00:40:00Z')
-          .and.include('pve1 ran short of CPU. The plan will run in the migration window');
+          .and.include('pve1 ran short of CPU. The plan will run even if the shortage ends');
         expect(ready()?.includes('approv')).to.equal(mode === 'Approve');
         await pass(20);
 
@@ -62,7 +62,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
   it('is withdrawn if nobody has approved it, and says so beforehand', async () => {
     const { pass, plan, setCpu, ready } = await start(OVERLOADED, windowAt('0:40'));
     expect(ready()).to.include(
-      'pve1 ran short of CPU. With your approval, the plan will run in the migration window',
+      'pve1 ran short of CPU. With your approval, the plan will run even if the shortage ends',
     );
     setCpu(1, 0.2);
     await pass(20);

@@ -58,7 +58,7 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
     );
     const { planned, moved, message } = await balance();
     expect([planned.length > 1, moved]).to.deep.equal([true, []]);
-    expect(message).to.include('pve1 ran short of CPU. The plan will run in the migration window');
+    expect(message).to.include('pve1 ran short of CPU. The plan will run even if the shortage ends');
     for (const { vmid } of guests) lab.simulator.control.setDemand(vmid, { cpu: 0.2 });
     await lab.advance(35 * MINUTE_MS);
 
@@ -94,7 +94,7 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
     for (const { vmid } of guests) lab.simulator.control.setDemand(vmid, { cpu: 0.2 });
     await lab.advance(20 * MINUTE_MS);
     expect((await decline()).stdout).to.include(
-      'pve1 ran short of CPU. The plan will run in the migration window',
+      'pve1 ran short of CPU. The plan will run even if the shortage ends',
     );
     await lab.advance(15 * MINUTE_MS);
 
@@ -146,13 +146,11 @@ describe('the plugin and the web UI with a relief that is kept for a window', ()
 
       for (const text of [await printed('plan'), await printed('status')])
         expect(text)
-          .to.include('pve1 ran short of CPU. The plan will run in the migration window')
+          .to.include('pve1 ran short of CPU. The plan will run even if the shortage ends')
           .and.include('opens at 22:00 UTC')
           .and.not.match(/approv/i);
-      expect(await printed('plan')).to.match(
-        /^Plan \S+ for lab waits to relieve pve1 in a migration window /,
-      );
-      expect(page?.headline).to.match(/^lab waits to relieve pve1 in a migration window: \d migrations\.$/);
+      expect(await printed('plan')).to.match(/^Plan \S+ for lab is waiting to relieve pve1 /);
+      expect(page?.headline).to.match(/^lab has a waiting plan to relieve pve1: \d migrations\.$/);
       expect(page?.why).to.include('opens at 2026-01-05T22:00:00Z');
       expect(page?.approvable).to.equal(undefined);
     } finally {

@@ -110,7 +110,7 @@ describe('the first plan of a random small cluster', function () {
       const promised = numberIn(first, /To let (\d+) guests? move/);
       expect(countMovable(await plan()), first).to.equal(countMovable(first) + promised);
 
-      for (const { text, vmids } of bound.filter((row) => row.text.includes('allows the move'))) {
+      for (const { text, vmids } of bound.filter((row) => row.text.includes('would allow the move'))) {
         follow(text, config);
         const stillBound = boundRowsOf(await plan()).flatMap((row) => row.vmids);
         expect(

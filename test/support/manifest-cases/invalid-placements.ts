@@ -112,7 +112,7 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
       title: `a rule of the type ${type} about ${vmids}`,
       manifest: policyManifest({ placement: { rules: [{ name: 'alone', type, guests: { vmids } }] } }),
       refusedWith:
-        'spec.placement.rules[0] must be of type Pin or name at least two guests, such as guests: {vmids: [101, 102]}',
+        'spec.placement.rules[0] must name at least two guests unless its type is Pin, such as guests: {vmids: [101, 102]}',
     })),
   ),
   {

@@ -29,15 +29,12 @@ pve03  Target    141  21.2%   37.8%       6
 
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
-qemu/101  vm-101  pve01 → pve02  903.1Mi  Expected in a later plan. Earlier
-                                          moves are not enough: pve01 is busier
-                                          than the rest.
-qemu/102  vm-102  pve01 → pve02     14Gi  Expected in a later plan. Earlier
-                                          moves are not enough: pve01 is busier
-                                          than the rest.
-qemu/100  vm-100  pve01 → pve02   29.7Gi  Expected in a later plan. Earlier
-                                          moves are not enough: pve01 is busier
-                                          than the rest.
+qemu/101  vm-101  pve01 → pve02  903.1Mi  Expected in a later plan. At this
+                                          step, pve01 is busier than the rest.
+qemu/102  vm-102  pve01 → pve02     14Gi  Expected in a later plan. At this
+                                          step, pve01 is busier than the rest.
+qemu/100  vm-100  pve01 → pve02   29.7Gi  Expected in a later plan. At this
+                                          step, pve01 is busier than the rest.
 
 Strategy: Cslb. The fullest target, pve02, will use 42.0% of its memory.
 

@@ -87,7 +87,7 @@ for (const [runner, start] of [
       expect(await run(900)).to.deep.equal([]);
       expect(status().plan?.keptUntil).to.equal('2026-01-01T01:30:00Z');
       expect(readyOf(balancer))
-        .to.include('pve1 ran short of CPU. The plan will run in the migration window')
+        .to.include('pve1 ran short of CPU. The plan will run even if the shortage ends')
         .and.not.include('approv');
 
       expect(await run(1_200)).to.deep.equal(moves);
@@ -267,7 +267,9 @@ describe('a relief of CPU that the operator plans', () => {
 
     const balanced = status().conditions?.find(({ type }) => type === 'Balanced');
     expect(balanced).to.include({ status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' });
-    expect(balanced?.message).to.match(/^pve1 ran short of CPU\. The plan will run in the migration window/);
+    expect(balanced?.message).to.match(
+      /^pve1 ran short of CPU\. The plan will run even if the shortage ends/,
+    );
   });
 
   it('forgets a delay once its cause has passed, so that the next one gets a whole grace period', async () => {

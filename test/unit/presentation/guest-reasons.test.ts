@@ -39,6 +39,13 @@ describe('the explanation of why a guest stays', () => {
     });
   }
 
+  it('links the page that ends a wait of days, and no page for a short wait', () => {
+    const why = (reason: string) => explainGuest({ ...GUEST, reason }, []).why;
+    expect(why('HardToMigrate')).to.match(/see https:\S+\/migrations\.md#downtime for the steps\.$/);
+    expect(why('MovedBack')).to.match(/see https:\S+\/migrations\.md#other-tools-that-migrate-guests /);
+    expect(why('CoolingDown')).to.not.include('https:');
+  });
+
   it('names the rules, and says of each other node whether the guest could go there', () => {
     const obstacles = [{ detail: 'it is not replicated to that node', nodes: ['pve3'] }];
     const nodes = [

@@ -302,7 +302,6 @@ spec:
                             quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('9999Gi')) <= 0
                           message: >-
                             must be a size such as '16Gi' or '512Mi', at least 1Mi and at most 9999Gi
-                            (a number of bytes needs quotes)
                     cpuSpeeds:
                       description: >-
                         The relative CPU speeds of nodes, for Optimize. The first matching entry applies.
@@ -501,7 +500,6 @@ spec:
                             quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('9999Gi')) <= 0
                           message: >-
                             must be a size per second such as '100Mi' or '1Gi', at least 1Mi and at most 9999Gi
-                            (a number of bytes needs quotes)
                     timeout:
                       description: >-
                         The time after which a migration is overdue, from 1m to 168h. An overdue migration is not
@@ -670,7 +668,7 @@ spec:
                               || has(self.guests.names) && size(self.guests.names) > 0
                               || !has(self.guests.vmids) || size(self.guests.vmids) == 0
                               || self.guests.vmids.exists(vmid, vmid != self.guests.vmids[0])
-                            message: "must be of type Pin or name at least two guests, such as guests: {vmids: [101, 102]}"
+                            message: "must name at least two guests unless its type is Pin, such as guests: {vmids: [101, 102]}"
                         properties:
                           name:
                             description: The rule's name.

@@ -281,7 +281,6 @@ spec:
                             quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('9999Gi')) <= 0
                           message: >-
                             must be a size per second such as '100Mi' or '1Gi', at least 1Mi and at most 9999Gi
-                            (a number of bytes needs quotes)
                     timeout:
                       description: As in a BalancePolicy.
                       type: string

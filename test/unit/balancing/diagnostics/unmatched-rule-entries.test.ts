@@ -49,6 +49,6 @@ describe('an entry of a placement rule that matches nothing', () => {
   it('is reported as uncertain if an unreadable guest may match it', () => {
     const unreadable = [{ vmid: 203, node: 'pve2', detail: 'no stats' }];
     const [warning] = describeOtherWarnings(planFor({ guests: { names: ['DB-A', 'web'] } }, { unreadable }));
-    expect(warning).to.include('matches none of the guests that can be read at present: web.');
+    expect(warning).to.include('matches no guest so far (some guests cannot be read at present): web.');
   });
 });

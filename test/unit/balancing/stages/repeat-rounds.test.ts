@@ -39,8 +39,8 @@ describe('a waiting plan of Cslb', () => {
   it('marks the figures of later rounds as predictions', () => {
     const [first, second] = waiting(CROWDED).plan.migrations;
     expect(first?.purpose).to.equal('pve1 is busier than the rest.');
-    expect(second?.purpose).to.equal('Earlier moves are not enough: pve1 is busier than the rest.');
-    expect(second?.reason).to.match(/^earlier moves are not enough: pve1 has a load score/);
+    expect(second?.purpose).to.equal('At this step, pve1 is busier than the rest.');
+    expect(second?.reason).to.match(/^at this step, pve1 has a load score/);
   });
 
   it('follows the CPU use and the load averages from round to round', () => {

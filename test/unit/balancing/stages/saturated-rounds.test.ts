@@ -36,7 +36,7 @@ describe('a waiting plan of Cslb for a saturated node', () => {
     expect(plan.nodes[0]?.cpuUsedShare).to.equal(1);
     expect(plan.migrations.slice(0, 2).map(({ purpose }) => purpose)).to.deep.equal([
       'pve1 is overloaded.',
-      'Earlier moves are probably not enough: pve1 is overloaded.',
+      'At this step, it is likely that pve1 is overloaded.',
     ]);
     expect(describeEstimate(plan)).to.match(/are estimates.* pve1 .*Another plan may follow/);
     expect(describeEstimate(waiting(withLoadAverage(32)).plan)).to.equal(undefined);

@@ -152,7 +152,7 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     await world.run(75 * MINUTE);
     expect(history(world)).to.have.lengthOf(1);
     expect(messageOf(world, 'Ready')).to.include(
-      'it came from pve1 less than a day ago, and may not move back before 2026-01-02T00:00:20Z. That wait ends by itself.',
+      'it came from pve1 less than a day ago, and may not move back before 2026-01-02T00:00:20Z. It may move back once those 24 hours are over.',
     );
   });
 

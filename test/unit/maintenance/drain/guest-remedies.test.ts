@@ -116,13 +116,13 @@ describe('a guest whose backup job ties it to its node in a Drain', () => {
   it('needs only the consent to that kind of tie if it is a VM', () => {
     const fate = fateIn(liveVm(101, 1, {}, { ties }), DRAIN);
     expect(fate).to.deep.include({ kind: 'Stays', remedies: ['IgnoreTies'], ignoreTies: ['BackupJob'] });
-    expect(fate.phrase).to.match(/^it would miss its backups \(.*BackupJob.* allows the move\)$/);
+    expect(fate.phrase).to.match(/^it would miss its backups \(.*BackupJob.* would allow the move\)$/);
   });
 
   it('is told at once that it needs a restart too if it is a container', () => {
     const fate = fateIn(liveVm(101, 1, { type: 'lxc' }, { ties }), DRAIN);
     expect(fate.remedies).to.deep.equal(['IgnoreTies', 'RestartContainers']);
-    expect(fate.phrase).to.match(/allows the move\), and .*restart/);
+    expect(fate.phrase).to.match(/would allow the move\), and .*restart/);
   });
 });
 

@@ -107,7 +107,7 @@ describe("a policy's conditions", () => {
       [{ proposal: { delay, approved: true } }],
     ],
     [
-      'will run in the migration window',
+      'will run even if the shortage ends',
       'a stored relief that awaits a window',
       [relief(KEPT), { ...relief(STORED), ...outside }],
       [relief(STORED), { ...relief(), ...outside }],

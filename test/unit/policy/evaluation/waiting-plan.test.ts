@@ -225,7 +225,7 @@ describe('a relief that waits for a window', () => {
 
   it('is described as outlasting its load only if it relieves a CPU', () => {
     expect(described(OVERLOADED)).to.match(
-      /^pve1 ran short of CPU\. Once that has lasted .* over by then\.$/,
+      /^pve1 ran short of CPU\. Once that has lasted .* ends while it waits\.$/,
     );
     expect(described(FULL)).to.equal(undefined);
     expect(startCondition(basisOf(FULL))).to.equal('still needed and harmless');

@@ -82,7 +82,7 @@ describe('a policy that drains nodes', () => {
     world.apply('lab', drain('pve1'));
     await world.run(MINUTE, () => inFlight(world).length > 0 && drained(world) === 'False Migrating');
     expect(messageOf(world, 'Drained')).to.match(
-      /^\d migrations? in flight, \d to come\..* The next evaluation checks the drain again\. The last one found: pve1 still has 8 guests\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
+      /^\d migrations? in flight, \d to come\..* As of the last evaluation: pve1 still has 8 guests\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
     );
   });
 
