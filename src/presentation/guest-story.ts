@@ -138,9 +138,9 @@ function explainReport(
     (node) => work.unavailableNodes.find(({ name }) => name === node.name) ?? node,
   );
   const isOfflineHome = ({ name, offline }: ExplainedNode) => name === report.node && offline;
-  const { detail: _, advice: __, until = '', ...lasting } = report;
+  const { detail: _, advice: __, ...lasting } = report;
   const hasExpired =
-    Date.parse(until) <= now ||
+    hasWaitEnded(report, now) ||
     (report.reason === 'Planned' && work.planned === undefined) ||
     reportedNodes.some(isOfflineHome) !== nodes.some(isOfflineHome);
   return explainGuest(
@@ -149,6 +149,11 @@ function explainReport(
     strategyAdvice,
     maxNamed,
   );
+}
+
+/** Whether a guest's reported reason is a wait that has ended by `time`, in epoch milliseconds. */
+export function hasWaitEnded({ until = '' }: ExplainedGuest, time: number): boolean {
+  return Date.parse(until) <= time;
 }
 
 /** @param isShared Whether the policy still balances the guest, as it does before the turn of a reboot. */

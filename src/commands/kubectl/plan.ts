@@ -1,5 +1,6 @@
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { isAboutPermission } from '../../balancing/model/block.ts';
+import { partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
@@ -12,8 +13,7 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 import { readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
-import { describeBlock, labelOf } from './shared/blocked-guests.ts';
-import { readGuestReports } from './shared/find-guest.ts';
+import { describeBlocks, labelOf } from './shared/blocked-guests.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
 import { readVisibleObjects } from './shared/selection.ts';
 import { verdictLines } from './shared/verdict-lines.ts';
@@ -26,35 +26,34 @@ export const currentPlan = policyCommand({
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
     const objects = await readVisibleObjects(request);
-    const reported = new Map(
+    // The lines may cost a request, and the JSON output does not show them.
+    const shownPolicies = request.format === 'json' ? [] : objects.policies;
+    const lines = new Map(
       await Promise.all(
-        objects.policies
-          .filter(({ status }) => status?.plan?.blocked?.length)
-          .map(async (policy) => [policy, (await readGuestReports(request, policy)).guests] as const),
+        shownPolicies.map(
+          async (policy) =>
+            [policy, await clusterLines(policy, factsOfPolicy(policy, objects), request)] as const,
+        ),
       ),
     );
     return outputPerPolicy(objects.policies, request.style, (policy) => ({
-      lines: clusterLines(policy, factsOfPolicy(policy, objects), {
-        ...request,
-        describe: (entry) => describeBlock(entry, reported.get(policy) ?? [], policy, request),
-      }),
+      lines: lines.get(policy) ?? [],
       report: { plan: policy.status?.plan ?? null },
     }));
   },
 });
 
-interface PlanRequest extends PolicyCommandInput {
-  /** Says why the entry's guests stay, with one text for each cause. */
-  describe(entry: BlockedEntry): readonly string[];
-}
-
-function clusterLines(policy: StoredPolicy, facts: ClusterFacts, request: PlanRequest): readonly string[] {
+async function clusterLines(
+  policy: StoredPolicy,
+  facts: ClusterFacts,
+  request: PolicyCommandInput,
+): Promise<readonly string[]> {
   const plan = policy.status?.plan;
   const view = viewPolicyPlan(facts);
   const sections =
     plan && plan.migrationCount > 0 && view
-      ? planSections({ policy, plan, view }, facts, request)
-      : verdictSections(policy, facts, request);
+      ? await planSections({ policy, plan, view }, facts, request)
+      : await verdictSections(policy, facts, request);
   return sections
     .filter((lines) => lines.length > 0)
     .flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]));
@@ -63,11 +62,11 @@ function clusterLines(policy: StoredPolicy, facts: ClusterFacts, request: PlanRe
 type Sections = readonly (readonly string[])[];
 
 /** Shows a plan that has migrations. Only warnings and a maintenance's migrations precede its heading. */
-function planSections(
+async function planSections(
   shown: { readonly policy: StoredPolicy; readonly plan: PlanStatus; readonly view: PlanView },
   facts: ClusterFacts,
-  request: PlanRequest,
-): Sections {
+  request: PolicyCommandInput,
+): Promise<Sections> {
   const { policy, plan, view } = shown;
   const { io, style, wrap, commandFor } = request;
   const now = io.clock.now();
@@ -77,7 +76,8 @@ function planSections(
   const movability = isStale
     ? undefined
     : summarizeMovability(policy.status?.movability, true, policy.status?.plan?.blocked);
-  const staying = describeStaying(
+  const staying = await describeStaying(
+    policy,
     listedBlocks(policy, table),
     listsPermissions(policy, table) && movability?.settings,
     request,
@@ -99,7 +99,11 @@ function planSections(
 }
 
 /** Shows whether the cluster is balanced, and why the policy plans no migration. */
-function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: PlanRequest): Sections {
+async function verdictSections(
+  policy: StoredPolicy,
+  facts: ClusterFacts,
+  request: PolicyCommandInput,
+): Promise<Sections> {
   const { io, style, wrap } = request;
   const { evaluation } = policy.status ?? {};
   const plan = isPlanOutdated(facts) ? undefined : policy.status?.plan;
@@ -119,7 +123,7 @@ function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: Pla
   return [
     ...(view ? [verdict, running, details] : [[...verdict, ...details]]),
     plan ? wrap(`Plan ${plan.id} ${made} and migrates nothing.`) : [],
-    plan ? stayingLines(blocked.flatMap(request.describe), table) : [],
+    plan ? stayingLines(await describeBlocks(blocked, policy, request), table) : [],
   ];
 }
 
@@ -151,15 +155,17 @@ function migrationLines({ migrations, count }: PlanView, table: TableView): read
 }
 
 /** @param settings The settings that would free guests. They share one entry, because a guest may need several. */
-function describeStaying(
+async function describeStaying(
+  policy: StoredPolicy,
   blocked: readonly BlockedEntry[],
   settings: string | false | undefined,
-  { describe }: PlanRequest,
-): readonly string[] {
-  if (!settings) return blocked.flatMap(describe);
-  const labels = blocked.filter(({ reason }) => isAboutPermission(reason)).map(labelOf);
+  request: PolicyCommandInput,
+): Promise<readonly string[]> {
+  if (!settings) return await describeBlocks(blocked, policy, request);
+  const [lackingPermission, others] = partition(blocked, ({ reason }) => isAboutPermission(reason));
+  const labels = lackingPermission.map(labelOf);
   return [
-    ...blocked.filter(({ reason }) => !isAboutPermission(reason)).flatMap(describe),
+    ...(await describeBlocks(others, policy, request)),
     labels.length === 0 ? settings : `${labels.join(', ')}: ${settings}`,
   ];
 }

@@ -32,6 +32,7 @@ export interface PolicyCommandInput<T extends OptionTable = OptionTable> extends
   /** The GUEST argument, if the subcommand takes one. */
   readonly guest: string | undefined;
   readonly values: OptionValues<T> & KubernetesValues;
+  readonly format: (typeof FORMATS)[number];
 }
 
 /** What a view needs besides its objects, whether those come from Kubernetes or from a state file. */
@@ -110,6 +111,7 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
         policyName,
         guest: given[words.indexOf('GUEST')],
         values,
+        format,
         ...viewInputOf(io),
         commandFor: (subcommand, object) => inContext(session, pluginCommand(subcommand, object)),
       });

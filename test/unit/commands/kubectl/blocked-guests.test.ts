@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { meaningOf } from '../../../../src/api/block-reasons.ts';
 import type { BalancePolicyStatus, BlockedEntry } from '../../../../src/api/generated/balance-policy.ts';
 import type { ReportedGuest } from '../../../../src/api/generated/guest-report.ts';
 import { BLOCK_REMEDIES } from '../../../../src/policy/impasse/block-remedies.ts';
@@ -12,11 +13,30 @@ function reported(vmid: number, reason: string, more: Partial<ReportedGuest> = {
   return { vmid, type: 'qemu', name: `vm${vmid}`, node: 'pve1', reason, ...more };
 }
 
+function coolingDown(vmid: number, until: string): ReportedGuest {
+  return reported(vmid, 'CoolingDown', { detail: `in cooldown until ${until}`, until });
+}
+
+interface Situation {
+  readonly hasReport?: boolean;
+  readonly result?: string;
+  readonly reportedGuests?: readonly ReportedGuest[];
+  readonly failsReports?: boolean;
+  /** The time of the command. By default, it runs just after the evaluation. */
+  readonly now?: number;
+}
+
 /** Runs a command for an evaluated policy whose plan blocks these guests, and returns its output as one line. */
 async function outputFor(
   words: string,
   guests: readonly ReportedGuest[],
-  { hasReport = true, result = 'Imbalanced', reportedGuests = guests } = {},
+  {
+    hasReport = true,
+    result = 'Imbalanced',
+    reportedGuests = guests,
+    failsReports = false,
+    now,
+  }: Situation = {},
 ): Promise<string> {
   const world = createPolicyWorld();
   world.apply('lab', { spec: { mode: 'DryRun' } });
@@ -47,8 +67,9 @@ async function outputFor(
       obstacles: [{ detail: LACK, nodes: ['pve2', 'pve3'] }],
       guests: reportedGuests,
     });
+  if (failsReports) server.overload(/guestreports/, Number.POSITIVE_INFINITY, 'nothing');
   const { stdout } = await runKubectlCslb(server, [...words.split(' '), '--namespace', 'lab'], {
-    clock: { ...world.clock },
+    clock: { ...world.clock, now: () => now ?? world.clock.now() },
   }).finally(() => server.close());
   return stdout.replaceAll(/\s+/g, ' ');
 }
@@ -79,6 +100,40 @@ describe('kubectl cslb, for guests that cannot migrate,', () => {
     expect(await outputFor('plan', EXCLUDED, { reportedGuests: EXCLUDED.slice(0, 1) })).to.match(
       /Guest 901 \(Excluded\): It is excluded .* The same goes for guests 902, 903\./,
     );
+  });
+
+  it("gives the reason's general meaning if the API server fails to list the reports", async () => {
+    expect(await outputFor('plan', EXCLUDED, { failsReports: true })).to.include(
+      'Guest 901 (Excluded): It is excluded',
+    );
+  });
+
+  it('takes no cause and no advice from a report that lacks a guest which the status names', async () => {
+    const reportedGuests = [reported(900, 'Locked', { detail: 'lock backup', advice: 'Await the backup.' })];
+    expect(await outputFor('plan', [reported(901, 'Locked')], { reportedGuests }))
+      .to.include('Guest 901 (Locked): It is locked')
+      .and.not.include('lock backup')
+      .and.not.include('Await the backup.');
+  });
+
+  it('takes no cause from a report whose wait had ended before the last evaluation', async () => {
+    expect(await outputFor('plan', [coolingDown(901, '2000-01-01T00:00:00Z')]))
+      .to.include(`Guest 901 (CoolingDown): ${meaningOf('CoolingDown')}`)
+      .and.not.include('in cooldown until');
+  });
+
+  it('leaves out the guests whose wait has ended since the last evaluation', async () => {
+    const [ended, waiting] = [
+      coolingDown(901, '2098-01-01T00:00:00Z'),
+      coolingDown(902, '2099-01-01T00:00:00Z'),
+    ];
+    const now = Date.parse('2098-06-01T00:00:00Z');
+    expect(await outputFor('plan', [ended, waiting], { now }))
+      .to.include('Guest 902 vm902 (CoolingDown)')
+      .and.not.include('Guest 901');
+    expect(await outputFor('plan', [ended], { now }))
+      .to.include('Plan ')
+      .and.not.include('CoolingDown');
   });
 
   it('names the guests whose causes are too many to list', async () => {
