@@ -8,6 +8,7 @@ import { parseFields } from '../../lib/fields.ts';
 import { withPastWork } from '../../maintenance/status/owner-histories.ts';
 import { historyRecordOf } from '../../migrations/record/cluster-history.ts';
 import { withRootDepartures } from '../../migrations/record/foreign-moves.ts';
+import type { WatchContext } from '../../migrations/watch/watch-guests.ts';
 import { unacceptedHarm, type WatchRecord, watchRecordOf } from '../../migrations/watch/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import {
@@ -47,7 +48,7 @@ interface RunRecordOptions extends Pick<Policy, 'statedMode'>, StateCluster {
 export interface RunRecord extends PolicyStore {
   /** Approves a plan, as the annotation of a BalancePolicy does. */
   approve(planId: string): void;
-  readonly watch: RunWatch;
+  readonly watch: RunWatch & Pick<WatchContext, 'isFromBalancing'>;
   /** Returns the reboots that `cslb reboot` has finished, newest first. */
   reboots(): readonly PastReboot[];
   /** What `cslb drain` or `cslb reboot` has stored. `cslb balance` keeps it as it is. */
@@ -145,10 +146,13 @@ export async function createRunRecord({
     },
     store: write,
     storeWithRetry: write,
-    watch: createRunWatch(
-      { lists: () => lists, store: (change) => save(policy.status, watchRecordOf(change(lists))) },
-      args,
-    ),
+    watch: {
+      ...createRunWatch(
+        { lists: () => lists, store: (change) => save(policy.status, watchRecordOf(change(lists))) },
+        args,
+      ),
+      isFromBalancing: ({ migration }) => (policy.status.history ?? []).some(({ id }) => id === migration),
+    },
     reboots: () => pastWork.reboots ?? [],
     get maintenance() {
       return filed.maintenance;

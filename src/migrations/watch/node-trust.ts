@@ -99,6 +99,12 @@ export function unrepairedStarts(
   return starts.filter(({ node, time }) => Date.parse(time) >= (bootTimeOf(node) ?? 0));
 }
 
+/** Returns the failed starts for which this node receives no guests. */
+export function unrepairedStartsOn(node: BootedNode, record: WatchRecord, now: number): readonly Incident[] {
+  const bootTime = listedBootTime(node.uptimeSeconds, now);
+  return unrepairedStarts(record, now, () => bootTime).filter((each) => each.node === node.name);
+}
+
 /** Returns the harmed guests that still count against their nodes. */
 function liveHarm({ harmedGuests = [] }: WatchRecord, now: number): readonly HarmedGuest[] {
   return harmedGuests.filter((guest) => !hasExpired(guest, now));
@@ -175,9 +181,7 @@ function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): N
   const series = incidents.filter((incident) => lastIncident && countsAgainst(incident, lastIncident.type));
   if (isFailingRepeatedly({ failures: series.length }))
     return { cause: `guests were harmed there in a row (${vmidsOf(series)})`, remedy };
-  const failedStart = unrepairedStarts(record, now, () => listedBootTime(node.uptimeSeconds, now)).findLast(
-    (each) => each.node === node.name,
-  );
+  const failedStart = unrepairedStartsOn(node, record, now).at(-1);
   if (failedStart) {
     const noun = failedStart.type === 'lxc' ? 'container' : 'VM';
     return { cause: `${noun} ${failedStart.vmid} did not start there`, remedy };

@@ -17,6 +17,7 @@ import {
   suspicionAfter,
 } from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
+import { unrepairedStartsOn } from './node-trust.ts';
 import { withRetreat } from './retreats.ts';
 import {
   isHarmed,
@@ -43,6 +44,8 @@ export interface WatchContext
   isMigrating(guest: ListedGuest): boolean;
   /** Whether a maintenance is working on a node of the cluster. */
   isMaintaining(): boolean;
+  /** Whether a history shows that a policy has made the guest's migration. */
+  isFromBalancing(guest: ListedGuest): boolean;
   /** False in a dry run, which sends no request that changes anything. */
   readonly mayStartContainers: boolean;
   readonly announce: WatchAnnouncer;
@@ -105,20 +108,34 @@ export async function watchGuests(
 }
 
 /** An error that concerns one guest or node says nothing about the guest. Any other error is thrown. */
-async function tryLook(
-  lookContext: LookContext,
-  { proxmox, signal, sightings, logger }: WatchContext,
-  guest: ListedGuest,
-): Promise<Look> {
+async function tryLook(lookContext: LookContext, context: WatchContext, guest: ListedGuest): Promise<Look> {
+  const { proxmox, signal, sightings, logger } = context;
   const sighting = sightingIn(sightings, guest);
   try {
-    return await lookAtGuest(lookContext, guest, sighting);
+    const look = await lookAtGuest(lookContext, guest, sighting);
+    const isOver = await readIsFailedStartOver(lookContext, context, guest);
+    return isOver ? { ...look, finding: { kind: 'Released' } } : look;
   } catch (error) {
     if (!isLocalOrForbidden(error)) throw error;
     logger.debug({ vmid: guest.vmid, detail: error.message }, 'Could not read a watched guest');
     const proxmoxTime = await proxmox.readTime(signal);
     return { finding: { kind: 'Unreadable' }, heartbeatTime: sighting?.heartbeatTime, proxmoxTime };
   }
+}
+
+/**
+ * Whether a start that failed under balancing no longer counts against its target, which ends the guest's entry. After
+ * a maintenance's failed start, the entry stays, so that neither that maintenance nor the next night's goes on by itself.
+ */
+async function readIsFailedStartOver(
+  { readInventory }: LookContext,
+  { lists, isFromBalancing }: WatchContext,
+  guest: ListedGuest,
+): Promise<boolean> {
+  if (!isHarmed(guest) || harmStateOf(guest) !== 'RunsElsewhere' || !isFromBalancing(guest)) return false;
+  const { cluster, proxmoxTime } = await readInventory();
+  const target = cluster.nodes.find(({ name }) => name === guest.target);
+  return !target || !unrepairedStartsOn(target, lists(), proxmoxTime).some(({ vmid }) => vmid === guest.vmid);
 }
 
 async function storeLooks(

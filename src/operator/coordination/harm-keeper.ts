@@ -129,6 +129,7 @@ async function afterOneLook(context: KeeperContext, harm: WatchRecord): Promise<
     sightings: new Map(),
     isMigrating: () => false,
     isMaintaining: () => false,
+    isFromBalancing: () => false,
     mayStartContainers: false,
     announce: { harmed: ignore, possiblyHarmed: ignore, recovered: ignore, restarted: ignore },
   });

@@ -161,4 +161,19 @@ describe('cslb on a node that cannot start containers', function () {
       for (const node of ['pve2', 'pve3'])
         expect(runs.at(-1)?.text).to.include(`${node} receives no guests for up to a day`);
     });
+
+  it('drains the node of a container that balance has taken back, once the failed target has rebooted', async () => {
+    const busy = { demand: { cpu: 0.1, memory: '7Gi' } };
+    const crowd = [1, 2, 3, 4, 5, 6].map((id) => container(100 + id, 'pve1', 8, busy));
+    const { cslb, control, clock } = await open(ordinaryCluster(crowd));
+    control.failStarts('pve2');
+    const balance = await cslb('balance --containers Restart');
+    expect(balance.text).to.include('Look for the cause on pve2.');
+    control.allowStarts('pve2');
+    control.reboot('pve2');
+    await clock.advance(1_800_000);
+    const { code, text } = await cslb('drain pve1 --yes --restart-containers');
+    expect(code, text).to.equal(0);
+    expect(text).to.not.include('Look for the cause');
+  });
 });

@@ -103,6 +103,24 @@ describe('a policy whose container does not start on its target', () => {
     expect(samples()).to.deep.equal([]);
   });
 
+  for (const [event, endDistrust] of [
+    ['the target has rebooted', (site: Site) => site.control.reboot('pve2')],
+    ['a day has passed', (site: Site) => site.passWithoutOperator(DAY_MINUTES)],
+  ] as const)
+    it(`stalls a drain of the container's node only until ${event}`, async () => {
+      const site = await failOnce();
+      await site.pass(15);
+      site.control.allowStarts('pve2');
+      site.edit({ mode: 'DryRun' });
+      site.addMaintenance({ action: 'Drain', nodes: ['pve1'], ...RESTART });
+      await site.pass(15);
+      expect(site.condition('Stalled')?.message).to.contain('Look for the cause on pve2.');
+      await endDistrust(site);
+      await site.pass(15);
+      expect(site.condition('Stalled')?.reason).not.to.equal('GuestHarmed');
+      expect(site.harmed()).to.deep.equal([]);
+    });
+
   it('stops all work if the target crashes, although HA runs the container elsewhere', async () => {
     const site = await failOnce(HA);
     site.control.panic('pve2');

@@ -59,6 +59,10 @@ export async function reconcileWatch(
     isMaintaining: () =>
       activeMaintenanceNode(clusters.maintenances().filter((each) => clusterKeyOf(each) === key)) !==
       undefined,
+    isFromBalancing({ migration }) {
+      const { history = [] } = guestWatches.recordOf(key, identity).history;
+      return history.some(({ id, owner }) => id === migration && owner.kind === 'BalancePolicy');
+    },
     mayStartContainers: true,
     announce: createWatchAnnouncer(key, object, services, logger),
   };

@@ -50,6 +50,7 @@ async function round(before: WatchRecord, { answers = {}, last, proxmox, context
       },
       isMigrating: () => false,
       isMaintaining: () => false,
+      isFromBalancing: () => false,
       mayStartContainers: true,
       ...context,
     } as unknown as WatchContext,
