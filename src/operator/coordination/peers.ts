@@ -25,6 +25,8 @@ export interface Peers {
   readonly policies: readonly StoredPolicy[];
   readonly maintenances: readonly StoredMaintenance[];
   readonly all: readonly Peer[];
+  /** The maintenances whose holds count. That includes those under another identity, which may be this cluster's former one. */
+  readonly holders: readonly StoredMaintenance[];
   /**
    * The peers' in-flight migrations on this cluster. They are selected by the cluster identity stored with
    * each migration. The peer's PveCluster is not used for this, because it may not have been probed yet, or
@@ -56,21 +58,25 @@ export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSou
     isSameCluster(home, { namespace, identity, identityProven });
   const entriesOf = ({ metadata, status }: Peer) =>
     status?.migrations?.filter((entry) => isHome(metadata, entry)) ?? [];
-  const isPeer = (object: Peer) => {
+  const isNeighbour = (object: Peer) => {
     const state = source.directory.get(clusterKeyOf(object));
-    // A status that is still about the PveCluster's former cluster says nothing about this one.
-    const isConnected =
-      state?.kind === 'Ready' &&
-      isHome(object.metadata, state) &&
-      isIdentityOf(object.status?.identity ?? state.identity, state);
-    const isOnCluster = isConnected || entriesOf(object).length > 0;
+    const isOnCluster =
+      (state?.kind === 'Ready' && isHome(object.metadata, state)) || entriesOf(object).length > 0;
     // This test runs for every object several times per reconcile, so it builds keys last.
     return isOnCluster && peerKey(object) !== peerKey(own);
   };
-  const policies = source.policies().filter(isPeer);
-  const maintenances = source.maintenances().filter(isPeer);
+  // The homes and the history in a status about the PveCluster's former cluster say nothing about this one.
+  const isCurrent = (object: Peer) => {
+    const state = source.directory.get(clusterKeyOf(object));
+    const isAdopted =
+      state?.kind === 'Ready' && isIdentityOf(object.status?.identity ?? state.identity, state);
+    return isAdopted || entriesOf(object).length > 0;
+  };
+  const policies = source.policies().filter(isNeighbour).filter(isCurrent);
+  const holders = source.maintenances().filter(isNeighbour);
+  const maintenances = holders.filter(isCurrent);
   const all = [...policies, ...maintenances];
-  return { policies, maintenances, all, entries: all.flatMap(entriesOf) };
+  return { policies, maintenances, all, holders, entries: all.flatMap(entriesOf) };
 }
 
 /**

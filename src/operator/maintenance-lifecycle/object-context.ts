@@ -140,7 +140,7 @@ export function connectedContext(
       .flatMap(({ status }) => status?.plan?.migrations ?? [])
       .map(({ source }) => source),
     heldNodes: (inventory) => [
-      ...heldNodes(found.maintenances.filter((each) => !previewsNewRound(record.object, each))),
+      ...heldNodes(found.holders.filter((each) => !previewsNewRound(record.object, each))),
       ...nodesHeldByCommands(inventory),
     ],
     migrations: () => migrationsOf(found, scratches.lastEnd),

@@ -39,9 +39,9 @@ const migrationsOn = ({ cluster }: Simulator) => cluster.tasks().filter(({ sourc
 const writesTo = (simulator: Simulator) => simulator.requests().filter(({ method }) => method !== 'GET');
 
 /** Returns a cluster named `lab`, with a VM and a container on each node. */
-function threeNodes(): ScenarioDocument {
+function threeNodes(vmGibibytes = 4): ScenarioDocument {
   const guests = [1, 2, 3].flatMap((at) => [
-    vm(100 * at, `pve${at}`, 4),
+    vm(100 * at, `pve${at}`, vmGibibytes),
     container(100 * at + 1, `pve${at}`, 2, ON_ZFS),
   ]);
   const acl = [{ path: '/', privileges: MAINTENANCE_PRIVILEGES }];
@@ -276,6 +276,26 @@ describe("a change of the cluster's CA or endpoints", () => {
 
     expect(world.records().harmedGuests).to.deep.equal(records.harmedGuests);
     expect(migrationsOn(world.simulator())).to.equal(1);
+  });
+
+  it('keeps guests off a drained node if the PveCluster was created again after a new key', async () => {
+    const world = await open(threeNodes(24));
+    await world.addMaintenance({
+      action: 'Drain',
+      nodes: ['pve2'],
+      migration: { containers: 'Restart', localDisks: true },
+    });
+    const isDrained = () => world.condition(MAINTENANCE, 'Ready')?.reason === 'Drained';
+    expect(await world.minutes(10, isDrained)).to.equal(true);
+    await world.rotateCa();
+    await world.recreateCluster();
+    await world.addPolicy();
+    world.startOperator();
+    await world.minutes(12);
+
+    expect(world.stalledReason(MAINTENANCE)).to.equal('ClusterChanged');
+    const { cluster } = world.simulator();
+    expect(cluster.guests().map(({ node }) => node)).to.not.include('pve2');
   });
 
   it('does not go on with a reboot from before our upgrade on another cluster of the same name', async () => {

@@ -76,7 +76,7 @@ export function createPolicyContext(
       const withNodeFacts = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const commandHolds = nodesHeldByCommands(inventory);
       commandNode = commandHolds.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
-      const holds = [...commandHolds, ...heldNodes(peers().maintenances)];
+      const holds = [...commandHolds, ...heldNodes(peers().holders)];
       return { ...inventory, cluster: withoutHeldNodes(withNodeFacts, holds) };
     },
     limits: () => migrationLimits(record.object.spec),
