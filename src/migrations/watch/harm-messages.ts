@@ -105,13 +105,13 @@ export function describeOutcome(guest: HarmOnNode): string {
   return `The guest ${describeHarmState(guest, 'pastPhrase')}.${cause} Check in Proxmox that it runs normally again.`;
 }
 
-/** Returns the sentence that says what has happened to a guest. */
+/** Says what has happened to a guest. An entry does not show whether a guest that has started elsewhere still runs. */
 function describeFate(guest: HarmedGuest): string {
   const { vmid, name, source, target } = guest;
   const from = source === undefined ? '' : ` from ${source}`;
   const cause = causeOf(guest) === 'Reboot' ? `the reboot of ${target}` : `its migration${from} to ${target}`;
   return harmStateOf(guest) === 'RunsElsewhere'
-    ? `Guest ${vmid} (${name}) failed to start on ${target} (${guest.detail}) after ${cause}, and runs on ${guest.node} instead.`
+    ? `Guest ${vmid} (${name}) failed to start on ${target} (${guest.detail}) after ${cause}, but started on another node. It is now on ${guest.node}.`
     : `Guest ${vmid} (${name}) ${describeHarmState(guest)} after ${cause}.`;
 }
 

@@ -44,7 +44,7 @@ describe('cslb on a node that cannot start containers', function () {
     const stalled = await cslb('reboot pve1 --yes --restart-containers');
     expect([stalled.code, down()], stalled.text).to.deep.equal([3, []]);
     expect(stalled.text)
-      .to.include(`and runs on ${guest(101)?.node} instead`)
+      .to.include(`but started on another node. It is now on ${guest(101)?.node}`)
       .and.not.include('Longest downtime');
 
     control.repairNode('pve1');
@@ -139,7 +139,7 @@ describe('cslb on a node that cannot start containers', function () {
     const { code, text } = await cslb('drain --end --return');
     expect([guest(101)?.node, down()], text).to.deep.equal(['pve2', []]);
     expect(code).to.not.equal(0);
-    expect(text).to.include('and runs on pve2 instead').and.not.include('Every guest');
+    expect(text).to.include('but started on another node. It is now on pve2').and.not.include('Every guest');
   });
 
   for (const flags of ['', ' --no-wait'])
@@ -155,7 +155,9 @@ describe('cslb on a node that cannot start containers', function () {
         await clock.advance(900_000);
       }
       expect(crowd.map(({ vmid }) => guest(vmid)?.node)).to.deep.equal(crowd.map(() => 'pve1'));
-      const reports = runs.filter(({ text }) => text.includes('and runs on pve1 instead'));
+      const reports = runs.filter(({ text }) =>
+        text.includes('but started on another node. It is now on pve1'),
+      );
       expect(reports.map(({ code }) => code)).to.deep.equal([1, 1]);
       expect(runs.at(-1)).to.include({ code: 0 });
       for (const node of ['pve2', 'pve3'])

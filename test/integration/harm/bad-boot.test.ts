@@ -28,7 +28,7 @@ describe("a rolling reboot whose first node cannot start HA's guests", () => {
     expect(site.rebooted()).to.deep.equal(['pve1']);
     expect(site.condition('Stalled')).to.include({ reason: 'GuestHarmed' });
     expect(site.condition('Stalled')?.message).to.contain(
-      `Guest 110 (ct-110) failed to start on pve1 (a device is missing) after the reboot of pve1, and runs on ${site.nodeOf(110)} instead.`,
+      `Guest 110 (ct-110) failed to start on pve1 (a device is missing) after the reboot of pve1, but started on another node. It is now on ${site.nodeOf(110)}.`,
     );
   });
 

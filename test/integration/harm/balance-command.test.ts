@@ -171,7 +171,7 @@ describe('when a migrated VM has left its target between two runs, cslb balance'
     await lab.advance(900_000);
     const { code, stderr } = await run(lab);
     expect(code).to.equal(1);
-    expect(stderr).to.match(/failed to start on pve3 .* and runs on pve[12] instead/);
+    expect(stderr).to.match(/failed to start on pve3 .* but started on another node. It is now on pve[12]/);
   });
 });
 

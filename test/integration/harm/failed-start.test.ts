@@ -182,6 +182,16 @@ describe('a maintenance whose container has gone back to the node that it drains
       site.accept();
       await site.until(() => site.nodeOf(101) !== 'pve1');
     });
+
+  it("does not say that the container runs once its owner's migration has left it down", async () => {
+    const site = await stall({ action: 'Drain', nodes: ['pve1'] });
+    await site.pass(15);
+    site.control.failStarts('pve3');
+    site.control.bulkMigrate('pve1', [101], 'pve3');
+    await site.pass(15);
+    expect(site.down()).to.deep.equal([101]);
+    expect(site.condition('Stalled')?.message).to.contain('It is now on pve3.').and.not.contain('runs on');
+  });
 });
 
 describe('a container whose way back Proxmox refuses', () => {

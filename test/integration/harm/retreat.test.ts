@@ -57,7 +57,7 @@ describe('a container that does not start at home after a reboot', () => {
       await site.pass(120);
       expect(movesOf(site, vmid)).to.deep.equal([`pve1>${source}`, `${source}>pve1`, `pve1>${source}`]);
       expect(site.condition('Stalled')?.message).to.contain(
-        `failed to start on pve1 (startup for container '${vmid}' failed) after its migration from ${source} to pve1, and runs on ${source} instead.`,
+        `failed to start on pve1 (startup for container '${vmid}' failed) after its migration from ${source} to pve1, but started on another node. It is now on ${source}.`,
       );
       expect(
         site
@@ -314,7 +314,7 @@ describe('a container that does not start on the target of a drain', () => {
     site.control.actAsUser(101, 'start');
     await site.pass(60);
     expect(site.condition('Stalled')?.message).to.contain(
-      'and runs on pve1 instead. Look for the cause on pve2. Until this is resolved',
+      'but started on another node. It is now on pve1. Look for the cause on pve2. Until this is resolved',
     );
     expect(site.down()).to.deep.equal([]);
   });
