@@ -22,7 +22,7 @@ export function withGuessAdvice(leaving: LeavingGuest, { cluster, settings }: Li
   const keys = unique(targets.flatMap((name) => unsizedObstacles([guest], name, index)));
   const advice = describeUnsizedDisks(keys, `the storage of ${abbreviateList(targets)}`);
   if (targets.length < otherNodes.length)
-    return { ...leaving, why: { ...why, message: `${why.message}, and ${advice}` } };
-  const remedies = why.remedies.map((remedy) => (remedy === 'FreeCapacity' ? 'ActOnGuests' : remedy));
+    return { ...leaving, why: { ...why, message: `${advice}; besides, ${why.message}` } };
+  const remedies = unique(why.remedies.map((remedy) => (remedy === 'FreeCapacity' ? 'ActOnGuests' : remedy)));
   return { ...leaving, why: { ...why, message: advice, remedies } };
 }

@@ -229,7 +229,7 @@ function describeScarcity(scarcity: Scarcity): string {
  * that `guestsThatMayShutDown` would have to add to end the shortage.
  */
 export function shortageReason(
-  { lack, lacksDiskSpace, awaited, consentFor, whyTooLarge, tiesForRoom }: RoomShortage,
+  { lack, lacksDiskSpace, lacksMemory, awaited, consentFor, whyTooLarge, tiesForRoom }: RoomShortage,
   stuck: readonly Guest[],
   { spec, survey }: DrainQuestion,
 ): { readonly why: StayReason; readonly proposed: readonly number[] } {
@@ -243,12 +243,13 @@ export function shortageReason(
   const proposed = isPossible && consents.includes('NeedsName') ? stuck.map(({ vmid }) => vmid) : [];
   const names = abbreviateList(stuck.map(vmidAndName));
   // A drain moves stopped guests too, so their disks would still need space.
-  const helps =
-    stuck.every(({ status }) => status !== 'stopped') && (rebootsNodes(spec.action) || !lacksDiskSpace);
+  const needsDiskSpace = lacksDiskSpace && !rebootsNodes(spec.action);
+  const helps = stuck.every(({ status }) => status !== 'stopped') && !needsDiskSpace;
   const [only] = stuck.length === 1 ? stuck : [];
   const message = present([
     only && whyTooLarge(only),
     lack,
+    needsDiskSpace && 'free space on that storage, or move disks to another storage',
     helps && `shutting down ${names} would end that`,
     proposed.length > 0 &&
       advise(
@@ -260,7 +261,9 @@ export function shortageReason(
   const settings = unique(
     stuck.map(({ ha }): Remedy => (ha === undefined ? 'ShutDownGuests' : 'ShutDownHaGuests')),
   );
-  const remedies = isPossible && proposed.length === 0 ? settings : (['FreeCapacity'] as const);
+  const waysToRoom: Remedy[] = needsDiskSpace ? ['ActOnGuests'] : [];
+  if (lacksMemory || !needsDiskSpace) waysToRoom.push('FreeCapacity');
+  const remedies = isPossible && proposed.length === 0 ? settings : waysToRoom;
   const ignoreTies = stuck.length > 0 ? tiesForRoom() : undefined;
   return {
     why: { reason: 'NoRoom', message, stalled: true, remedies, ...(ignoreTies && { ignoreTies }) },

@@ -293,7 +293,7 @@ describe('a guessed disk size', () => {
     expect(guests[0]?.why?.message).to.include('backup').and.not.include('unused0');
   });
 
-  it('adds the advice on an unused disk to the lack of memory on another target, and only if a pool is too full', async () => {
+  it('puts the advice on an unused disk before the lack of memory on another target, and only if a pool is too full', async () => {
     const whyAt = async (usedOnPve2: number, usedOnPve3: number) => {
       const cluster = withPools(
         [vm(100, 40, 0, SMALL_ROOT), ballast(201, 70), ballast(301, 70)],
@@ -304,7 +304,7 @@ describe('a guessed disk size', () => {
       return (await decidedDrain(cluster, DRAIN)).guests[0]?.why;
     };
     expect((await whyAt(10, 460))?.message).to.match(
-      /, and Proxmox reports no size for its unused0, .* of pve3:/,
+      /^Proxmox reports no size for its unused0, .* of pve3: .*; besides, .*memory/,
     );
     expect((await whyAt(10, 10))?.message)
       .to.be.a('string')

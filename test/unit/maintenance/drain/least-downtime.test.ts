@@ -253,7 +253,7 @@ describe('when not all guests fit on the other nodes, a drain', () => {
   it('names the storage that lacks space, and suggests no shutdown, because stopped guests move too', async () => {
     const cluster = withRoom([50], [localVm(100, 2, 40), localVm(101, 1, 30)]);
     expect((await outcomeOf(cluster, { spec: DRAIN })).stuck).to.deep.equal([
-      '100 FreeCapacity: the other nodes lack space on storage local (20Gi on pve2) to take all guests',
+      '100 ActOnGuests: the other nodes lack space on storage local (20Gi on pve2) to take all guests; free space on that storage, or move disks to another storage',
     ]);
   });
 });
