@@ -30,7 +30,7 @@ export function fateOfRecords(
     'ClusterChanged',
     `${describeChangeOfIdentity(stored, probed.identity)}, so nothing migrates. Do one of three things. 1. If the endpoints are wrong, correct them. ` +
       `2. If it is the same cluster, and only its name or CA has changed, run \`${answerCommand(metadata, SAME_CLUSTER, change)}\`. ` +
-      '3. If it is another cluster, you can switch to it. That erases the history and the list of guests that a migration has harmed. ' +
+      "3. If it is another cluster, you can switch to it. That erases the PveCluster's history and its list of harmed guests. Policies keep their own histories. " +
       `To switch, run \`${answerCommand(metadata, OTHER_CLUSTER, change)}\`.`,
   );
 }

@@ -36,6 +36,12 @@ describe("a PveCluster's records", () => {
         .with.property('code', 'ClusterChanged');
     });
   }
+
+  it("are all that the message offers to erase, because a policy's history stays", () => {
+    expect(() => fateOfRecords(clusterWithAnswer(undefined), 'lab/key:aa', PROBED)).to.throw(
+      /erases the PveCluster's history .* Policies keep their own histories/,
+    );
+  });
 });
 
 describe("a policy's migration", () => {
