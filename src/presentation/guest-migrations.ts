@@ -1,4 +1,7 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
+import type { PlannedMigration } from '../balancing/model/plan.ts';
+import { formatBytes } from '../lib/bytes.ts';
+import { movedBytes } from '../migrations/record/companions.ts';
 import type { MigrationView } from './cluster-view.ts';
 
 /** Whether a migration moves the guest, either directly or because Proxmox HA moves it along with another. */
@@ -33,4 +36,14 @@ export function undoCommand(entry: HistoryEntry): string {
 
 export function isInFlight({ state }: MigrationView): boolean {
   return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
+}
+
+/** Returns the migrations of a plan that was just made, with their reasons in full. */
+export function viewPlanned(migrations: readonly PlannedMigration[]): readonly MigrationView[] {
+  return migrations.map((each) => ({
+    ...each,
+    companions: [...each.companions],
+    memory: formatBytes(movedBytes(each)),
+    state: 'Waiting',
+  }));
 }

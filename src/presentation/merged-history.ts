@@ -47,3 +47,14 @@ export function hasHistory(cluster: HistorySources['cluster']): boolean {
   const { history = [], reboots = [] } = cluster?.status ?? {};
   return history.length + reboots.length > 0;
 }
+
+/** Returns the status of every object that migrates guests in the cluster. */
+export function statusesOf({ policy, maintenances }: Pick<ClusterFacts, 'policy' | 'maintenances'>) {
+  return [policy, ...maintenances].flatMap((owner) => owner?.status ?? []);
+}
+
+/** Counts the migrations that a policy's totals include, but its history no longer does. */
+export function countDropped({ history = [], totals }: BalancePolicyStatus = {}): number {
+  const counted = history.filter(({ outcome }) => ['Succeeded', 'Failed', 'Refused'].includes(outcome));
+  return Math.max(0, (totals?.succeeded ?? 0) + (totals?.failed ?? 0) - counted.length);
+}

@@ -2,12 +2,9 @@ import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { endsDrain } from '../api/maintenance-actions.ts';
 import { describeMemoryOutlook } from '../balancing/model/memory-outlook.ts';
-import type { PlannedMigration } from '../balancing/model/plan.ts';
-import { formatBytes } from '../lib/bytes.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import { guestsDueToReturn } from '../maintenance/homes/guest-homes.ts';
 import { activeNode, entryOf } from '../maintenance/state/node-entries.ts';
-import { movedBytes } from '../migrations/record/companions.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
@@ -16,6 +13,7 @@ import { isInFlight, movesGuest, undoCommand } from './guest-migrations.ts';
 import type { ReportedGuests } from './guest-reasons.ts';
 import type { LastEvaluation } from './guest-since-migration.ts';
 import {
+  countDropped,
   type HistorySources,
   isOfPolicy,
   mergedMigrations,
@@ -26,11 +24,6 @@ import { isPlanOutdated } from './readiness.ts';
 import { nodesOfJob, storedJob } from './stored-job.ts';
 
 type Owners = Pick<ClusterFacts, 'policy' | 'maintenances' | 'commands'>;
-
-/** Returns the status of every object that migrates guests in the cluster. */
-export function statusesOf({ policy, maintenances }: Owners) {
-  return [policy, ...maintenances].flatMap((owner) => owner?.status ?? []);
-}
 
 /** Returns the finished migrations of all policies and maintenances of the cluster, even of deleted ones, newest first. */
 export function clusterHistory(sources: HistorySources): readonly PastMigration[] {
@@ -63,16 +56,6 @@ export function viewPolicyPlan(owners: Owners): PlanView | undefined {
 /** Returns the migrations of a policy's plan that have not started. */
 export function waitingMigrations(status: BalancePolicyStatus): readonly MigrationView[] {
   return policyPlan(status).migrations.filter(({ state }) => state === 'Waiting');
-}
-
-/** Returns the migrations of a plan that was just made, with their reasons in full. */
-export function viewPlanned(migrations: readonly PlannedMigration[]): readonly MigrationView[] {
-  return migrations.map((each) => ({
-    ...each,
-    companions: [...each.companions],
-    memory: formatBytes(movedBytes(each)),
-    state: 'Waiting',
-  }));
 }
 
 function policyPlan(status: BalancePolicyStatus): PlanView {
@@ -220,12 +203,6 @@ function summarize(views: readonly MigrationView[], count: number, forecast?: st
 export function lastEvaluationOf(owners: HistorySources, reported: ReportedGuests): LastEvaluation {
   const evaluated = owners.policy?.status?.lastEvaluationTime;
   return { ...reported, evaluated, plan: viewPlan(owners), history: viewHistory(owners) };
-}
-
-/** Counts the migrations that a policy's totals include, but its history no longer does. */
-export function countDropped({ history = [], totals }: BalancePolicyStatus = {}): number {
-  const counted = history.filter(({ outcome }) => ['Succeeded', 'Failed', 'Refused'].includes(outcome));
-  return Math.max(0, (totals?.succeeded ?? 0) + (totals?.failed ?? 0) - counted.length);
 }
 
 export function viewHistory(owners: HistorySources): HistoryView {

@@ -17,7 +17,7 @@ import {
   type PolicyAnnouncer,
 } from '../../policy/policy-announcer.ts';
 import { describeOtherWarnings, describeUnmatched } from '../../policy/status/placement-messages.ts';
-import { viewPlanned } from '../../presentation/view-migrations.ts';
+import { viewPlanned } from '../../presentation/guest-migrations.ts';
 import type { TextSink } from '../command.ts';
 import { planLines, type TableView } from '../terminal/plan-lines.ts';
 import { noteLines, printable } from '../terminal/table.ts';

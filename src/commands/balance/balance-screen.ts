@@ -1,7 +1,7 @@
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
 import type { MigrationView } from '../../presentation/cluster-view.ts';
-import { viewPlanned } from '../../presentation/view-migrations.ts';
+import { viewPlanned } from '../../presentation/guest-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { migrationTable, nodeTable, type Observation, observe } from '../terminal/dashboard.ts';
 import { createLiveScreen, type View } from '../terminal/live-screen.ts';

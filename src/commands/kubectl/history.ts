@@ -11,13 +11,14 @@ import { MAINTENANCE_HISTORY_LIMIT } from '../../migrations/record/migration-rec
 import type { ClusterFacts, StoredClusterFacts } from '../../presentation/cluster-facts.ts';
 import { describeEffect, describeTotals, totalHistory } from '../../presentation/history-totals.ts';
 import {
+  countDropped,
   isOfPolicy,
   mergedMigrations,
   mergedReboots,
+  statusesOf,
   withMergedHistory,
 } from '../../presentation/merged-history.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
-import { countDropped, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { outcomeOf } from '../terminal/guest-columns.ts';
 import { explainedLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';

@@ -10,10 +10,11 @@ import {
 } from '../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
+import { statusesOf } from '../../presentation/merged-history.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { approvalState, describePause, isPlanOutdated, readyOf } from '../../presentation/readiness.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
-import { clusterHistory, statusesOf, viewPlan } from '../../presentation/view-migrations.ts';
+import { clusterHistory, viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard, type Observation, observe } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';

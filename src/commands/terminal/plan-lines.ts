@@ -2,7 +2,7 @@ import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { wasRunning } from '../../migrations/record/migration-record.ts';
 import type { MigrationView } from '../../presentation/cluster-view.ts';
-import { viewPlanned } from '../../presentation/view-migrations.ts';
+import { viewPlanned } from '../../presentation/guest-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { GUEST, MIGRATION, NAME, nameColumn } from './guest-columns.ts';
 import type { Style } from './style.ts';

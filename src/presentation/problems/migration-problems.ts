@@ -11,7 +11,8 @@ import type { ClusterFacts } from '../cluster-facts.ts';
 import type { PastMigration, ProblemView } from '../cluster-view.ts';
 import { acceptCommandFor, adviseOnBackoff, describeBackoffAdvice, viewGuestHolds } from '../guest-holds.ts';
 import { movesGuest } from '../guest-migrations.ts';
-import { clusterHistory, statusesOf } from '../view-migrations.ts';
+import { statusesOf } from '../merged-history.ts';
+import { clusterHistory } from '../view-migrations.ts';
 
 /** The minimum time for which a failed migration is reported, unless a retry succeeds. */
 const RECENT_FAILURE_MS = 3_600_000;
