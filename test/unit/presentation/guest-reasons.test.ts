@@ -30,6 +30,10 @@ describe('the explanation of why a guest stays', () => {
     ],
     [{ reason: 'LocalDisk', detail: 'it needs localDisks' }, 'db (104) stays on pve1: it needs localDisks.'],
     [
+      { reason: 'StorageFull' },
+      "db (104) stays on pve1. No target node has space for its local disks. Remove an unused disk, or free space on a target's storage.",
+    ],
+    [
       { reason: 'NotReplicated' },
       `db (104) stays on pve1. It is replicated, but not to any target node. ${BLOCK_REMEDIES.NotReplicated}`,
     ],
