@@ -104,7 +104,7 @@ describe('kubectl cslb, with an operator running,', () => {
     ]);
     const { vmid } = guests.find(({ reason }: { readonly reason: string }) => reason === 'NotNeeded');
     const why = (await answer('viewer', `why ${vmid}`)).replaceAll('\n', ' ');
-    expect(why).to.match(/stays on pve\d: it may migrate, .* It could go to pve\d/);
+    expect(why).to.match(/stays on pve\d: the plan does not need it to migrate\. It could go to pve\d/);
 
     // The next process does not know what this one has written, and sends it again.
     await operator.stop();

@@ -28,7 +28,7 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [SAME_CLUSTER]:
     'On a PveCluster with the reason `ClusterChanged`, confirms that it is [the same cluster](../guides/proxmox.md#a-new-ca-or-another-cluster). The message has the value.',
   [OTHER_CLUSTER]:
-    'Says that it is another cluster instead, which discards the history and the harmed guests.',
+    "Says that it is another cluster, which discards the PveCluster's history and harmed guests.",
   [DRAFT]:
     'A NodeMaintenance with it is only previewed, and cannot be resumed. `kubectl cslb` creates such objects as `draft-…`, and the operator deletes those after two minutes.',
   [DRAFT_NODES]: 'The nodes that a draft previews instead of `spec.nodes`, as a JSON list.',

@@ -58,7 +58,7 @@ describe("the datacenter's bwlimit", () => {
         '-o',
         'json',
       ]);
-      expect(plan.stdout, snapshot.stderr + plan.stderr).to.include('a downtime of about 52m');
+      expect(plan.stdout, snapshot.stderr + plan.stderr).to.include('an expected downtime of about 52m');
     });
   }
 });
