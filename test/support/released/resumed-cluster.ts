@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import type { MigrationEntry } from '../../../src/api/generated/balance-policy.ts';
+import { keyOfAuthority } from '../../../src/proxmox/access/identity.ts';
 import { pveRequest } from '../simulator/pve-request.ts';
 import type { Token } from '../simulator/scenarios.ts';
 
@@ -39,6 +40,11 @@ export async function startMigrations(
 /** Returns a certificate's fingerprint in the format of a cluster identity. */
 export function fingerprintOf(pem: string): string {
   return new X509Certificate(pem).fingerprint256;
+}
+
+/** Returns the digest of a certificate's key in the format of a cluster identity. */
+export function keyDigestOf(pem: string): string {
+  return keyOfAuthority(new X509Certificate(pem));
 }
 
 /** Returns a copy of the value with these names replaced in all strings. */

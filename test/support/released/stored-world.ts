@@ -6,7 +6,7 @@ import type { ControlPlane } from '../control-plane/control-plane.ts';
 import type { OperatorRunOptions } from '../virtual-time/operator-run.ts';
 import { openOperatorWorld } from '../virtual-time/operator-world.ts';
 import type { Release, Situation } from './release-folder.ts';
-import { fingerprintOf, quickCluster, renamed, startMigrations } from './resumed-cluster.ts';
+import { fingerprintOf, keyDigestOf, quickCluster, renamed, startMigrations } from './resumed-cluster.ts';
 
 /** What a release left behind in one situation: its objects in a namespace, and its cluster. */
 export type StoredWorld = Awaited<ReturnType<typeof openStoredWorld>>;
@@ -72,6 +72,7 @@ async function onCluster(
     [pveCluster?.spec.endpoints[0] ?? '', simulator.url],
     [oldAuthority, simulator.caCertificate],
     [fingerprintOf(oldAuthority), fingerprintOf(simulator.caCertificate)],
+    [keyDigestOf(oldAuthority), keyDigestOf(simulator.caCertificate)],
     ...(await startMigrations(migrations, simulator, { id, secret: tokenSecret })),
   ]);
   return renamed(readable, names);

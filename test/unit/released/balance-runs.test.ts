@@ -8,6 +8,7 @@ import { runCslb } from '../../support/commands/run-cslb.ts';
 import { readRelease, readReleases } from '../../support/released/release-folder.ts';
 import {
   fingerprintOf,
+  keyDigestOf,
   quickCluster,
   renamed,
   startMigrations,
@@ -45,9 +46,10 @@ describe('cslb balance', () => {
     it(`follows the migration that ${name} has started`, async () => {
       const clock = createVirtualClock(Date.parse(time));
       const simulator = await startDirectSimulator({ scenario: quickCluster(cluster), clock });
-      const [, fingerprint = ''] = runs.identity.split('/');
+      const [, authority = ''] = runs.identity.split('/');
+      const inSameForm = authority.startsWith('key:') ? keyDigestOf : fingerprintOf;
       const names = new Map([
-        [fingerprint, fingerprintOf(simulator.caCertificate)],
+        [authority, inSameForm(simulator.caCertificate)],
         ...(await startMigrations(runs.status.migrations, simulator, OPERATOR_TOKEN)),
       ]);
       const lab = openLiveLab(simulator, folder, clock);
