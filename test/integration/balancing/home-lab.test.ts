@@ -86,7 +86,7 @@ describe('the whole operator in a home lab', () => {
   const SHARED_HOSTS = {
     'a move that overfills its target': [
       [controlPlane(101, 1), controlPlane(102, 1), controlPlane(103, 2), using(111, 3, 25)],
-      'move cp-101 to pve3 once that is possible (it would take pve3 above 92.0% of its memory)',
+      'move cp-101 to pve3 once that is possible (it would take pve3 above 92.0% of its memory, the limit for a target)',
     ],
     'three of five members': [
       [1, 1, 1, 2, 3].map((host, at) => controlPlane(101 + at, host)),
