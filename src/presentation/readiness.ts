@@ -6,7 +6,6 @@ import { decisionOf, hasEmergencyStop, isSuspended } from '../api/suspension.ts'
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import { cpuReliefNodes } from '../policy/evaluation/kept-relief.ts';
-import { awaitsMaintenance } from '../policy/evaluation/outdated-plan.ts';
 import { isSuspendedByTool } from '../resources/deployment-tools.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
@@ -43,6 +42,11 @@ function readyEvaluation({ status: { activity, evaluation } = {} }: PolicyFacts)
   return activity === undefined || ['Migrating', 'Settling', 'Stalled'].includes(activity)
     ? undefined
     : evaluation;
+}
+
+/** Whether the policy passes no verdict on the load, because a maintenance works on a node. */
+export function awaitsMaintenance({ status }: PolicyFacts): boolean {
+  return findCondition(status?.conditions, 'Balanced')?.reason === 'NodeMaintenance';
 }
 
 /** Returns whether a plan that has not started is approved, or whether the user is asked to approve it. */

@@ -1,5 +1,4 @@
-import { findCondition } from '../../api/condition-updates.ts';
-import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { coversBasis, type PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { basisOf } from '../../balancing/review/preflight-settings.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -8,19 +7,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isForeign } from '../../proxmox/inventory/listed-migrations.ts';
 import { isSamePlan, withPredictionsFor } from './waiting-plan.ts';
 
-/** Decides whether a maintenance or migrations have outdated a waiting plan (docs/development/decisions/status.md#waiting-plans). */
-
-/**
- * Whether a maintenance worked on a node when the policy last read the cluster. The status then passes no verdict on the
- * load, and withholds its plan: no view offers that plan, and the operator discards a new approval of it.
- */
-export function awaitsMaintenance({
-  status,
-}: {
-  readonly status?: BalancePolicyStatus | undefined;
-}): boolean {
-  return findCondition(status?.conditions, 'Balanced')?.reason === 'NodeMaintenance';
-}
+/** Decides whether migrations have outdated a waiting plan (docs/development/decisions/status.md#waiting-plans). */
 
 /** A running or successful migration in Proxmox's task list, which outlasts the maintenance that has made it. */
 export interface RecentMove {

@@ -21,7 +21,6 @@ import { endOfNextWindow, isEarlyInWindow, planWaits, windowState } from '../win
 import { isCommitted, type PendingPlan, pendingPlan, statedDigest, storedMigrationsOf } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
-import { awaitsMaintenance } from './outdated-plan.ts';
 import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
 import {
   presentBasis,
@@ -94,7 +93,6 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
       isApproved(policy, waitingPlan.plan) && policy.status.acceptedApproval !== waitingPlan.plan.id,
     lastEvaluationTime: Date.parse(policy.status.lastEvaluationTime ?? waitingPlan.plan.time),
     isMaintaining,
-    isWithheld: awaitsMaintenance(policy),
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
     isEarlyInWindow: isEarlyInWindow(policy.spec.windows, now),
     now,

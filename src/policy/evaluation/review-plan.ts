@@ -50,8 +50,6 @@ export interface Review {
   readonly lastEvaluationTime: number;
   /** Whether a maintenance works on a node. */
   readonly isMaintaining: boolean;
-  /** Whether the stored status withholds the plan because of a maintenance. */
-  readonly isWithheld: boolean;
   readonly isWindowClosed: boolean;
   /** Whether a window is open, and has time to spare for a wait. */
   readonly isEarlyInWindow: boolean;
@@ -175,17 +173,15 @@ function whyItMissesNode({ storedPlan, basis, livePlan, isCommitted }: Review): 
   return changeObjection(`${newTarget} is available again`, 0);
 }
 
-/** Was the plan outdated before it was approved? An approval protects a plan only from later maintenances and migrations. */
+/** Had migrations outdated the plan before it was approved? An approval protects a plan only from later ones. */
 function whyApprovalIsLate(review: Review): Objection | undefined {
-  const { recentMoves, isNewlyApproved, lastEvaluationTime, isMaintaining, isWithheld } = review;
+  const { recentMoves, isNewlyApproved, lastEvaluationTime, isMaintaining } = review;
   if (!isNewlyApproved) return undefined;
   // No view offers the plan until an evaluation has seen these migrations. A command's maintenance may use another user.
   const isUnseen = ({ endTime, isForeign }: RecentMove) =>
     endTime === undefined ? isMaintaining : endTime > lastEvaluationTime && (isMaintaining || !isForeign);
-  if (recentMoves.some(isUnseen))
-    return changeObjection('guests began to migrate after it was made, and before it was approved', 0);
-  return isWithheld
-    ? changeObjection('a maintenance had begun before it was approved', 0)
+  return recentMoves.some(isUnseen)
+    ? changeObjection('guests began to migrate after it was made, and before it was approved', 0)
     : whyItPredatesMoves(review);
 }
 

@@ -39,10 +39,6 @@ describe('the approval of a plan that was made before the migrations of a drain'
   const moments: Readonly<Record<string, (site: Site) => Promise<void>>> = {
     'during its first migration': async () => undefined,
     'just after its last migration': untilDrained,
-    'just after it was suspended': async (site) => {
-      site.change({ suspend: true });
-      await untilDrained(site);
-    },
     'just after it was deleted': async (site) => {
       await untilDrained(site);
       site.remove('NodeMaintenance');
@@ -63,22 +59,6 @@ describe('the approval of a plan that was made before the migrations of a drain'
         new RegExp(`^The approval of plan ${id} is discarded: .*before it was approved\\.$`),
       );
     });
-
-  it('is refused by the plugin and discarded by the operator while a failed migration blocks the drain', async () => {
-    const site = await openSite();
-    await drain(site);
-    for (const { vmid, node } of site.proxmox.cluster.guests.values()) if (node === 'pve2') site.fail(vmid);
-    await site.pass(6);
-    expect(site.condition('Ready')?.reason).to.equal('GuestsLeft');
-    const { id } = site.plan();
-    expect(await askPlugin(site, 'approve')).to.include('nothing was approved');
-    await site.approve(15);
-    expect(site.status().history ?? []).to.deep.equal([]);
-    expect(notes(site, 'Approved')).to.deep.equal([]);
-    expect(notes(site, 'ApprovalDiscarded')).to.deep.equal([
-      `The approval of plan ${id} is discarded: a maintenance had begun before it was approved.`,
-    ]);
-  });
 
   it('stays valid across the drain and a restart if it came first', async () => {
     const site = await openSite({ windows: [{ schedule: '0 5 * * *', duration: '1h', timeZone: 'UTC' }] });

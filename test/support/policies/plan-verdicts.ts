@@ -47,7 +47,6 @@ export function verdict(before: Cluster, after: Cluster, { spec, own, ...more }:
     isNewlyApproved: false,
     lastEvaluationTime: PLAN_TIME + 55 * MINUTE_MS,
     isMaintaining: false,
-    isWithheld: false,
     isWindowClosed: false,
     isEarlyInWindow: false,
     now: PLAN_TIME + 60 * MINUTE_MS,

@@ -6,7 +6,7 @@ import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { formatDuration } from '../../../lib/duration.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
 import { asSentence } from '../../../lib/text/sentence.ts';
-import { awaitsMaintenance } from '../../../policy/evaluation/outdated-plan.ts';
+import { awaitsMaintenance } from '../../../presentation/readiness.ts';
 import {
   BALANCE_POLICIES,
   PVE_CLUSTERS,

@@ -356,7 +356,6 @@ describe('the review of a waiting plan after migrations', () => {
   const inMaintenance = { ...approvedNow, isMaintaining: true };
   const running = { recentMoves: [{ endTime: undefined, isForeign: false }] };
   const LATE = 'Change 0: guests began to migrate after it was made, and before it was approved';
-  const WITHHELD = 'Change 0: a maintenance had begun before it was approved';
 
   for (const [situation, after, circumstances, result] of [
     ['a maintenance has moved guests, and the latest plan differs', similar, movedAt(1, false), OUTDATED],
@@ -379,15 +378,8 @@ describe('the review of a waiting plan after migrations', () => {
     ["it is approved just after a user's move", UNEVEN, { ...approvedNow, ...movedAt(59, true) }, 'waits on'],
     ["it is approved during another user's drain", UNEVEN, { ...inMaintenance, ...movedAt(59, true) }, LATE],
     ['it is approved while a maintenance migrates', UNEVEN, { ...inMaintenance, ...running }, LATE],
-    [
-      'it is approved while a maintenance withholds it',
-      UNEVEN,
-      { ...approvedNow, isWithheld: true },
-      WITHHELD,
-    ],
-    ['it was approved before it was withheld', UNEVEN, { isCommitted: true, isWithheld: true }, 'waits on'],
   ] as const) {
-    it(`${result === 'waits on' ? 'keeps' : 'replaces'} the plan if ${situation}`, () => {
+    it(`${result === OUTDATED ? 'replaces' : 'keeps'} the plan if ${situation}`, () => {
       expect(verdict(UNEVEN, after, { spec, ...circumstances })).to.equal(result);
     });
   }
