@@ -18,7 +18,7 @@ const REBOOT = { action: 'Reboot', nodes: ['pve3'], onlyIf: 'Always', afterwards
 const FULL_NODE = [0, 1, 2, 3, 4, 5].map((at) =>
   vm(300 + at, 'pve3', 10, { demand: { cpu: 0.1, memory: '9850Mi' } }),
 );
-const TOO_FULL = 'it would take pve3 above 92.0% of its memory';
+const TOO_FULL = 'it would take pve3 above 92.0% of its memory, the limit for a target';
 /** These containers use a sixth of pve3's memory, but their limits add up to 125% of it. */
 const GENEROUS_LIMITS = [0, 1, 2, 3, 4].map((at) =>
   container(300 + at, 'pve3', 16, { demand: { cpu: 0.1, memory: '2Gi' } }),
