@@ -43,8 +43,11 @@ export function objectContext(
   const record = createStatusRecord(services, context, {
     kind: NODE_MAINTENANCES,
     object,
-    beforeWrite: (status, current) =>
-      withSuspension(withIdentity(withHomesForObject(status), runScratch), current, clock.now()),
+    beforeWrite(status, current) {
+      // A maintenance belongs to a cluster once it lists its nodes, so the identity costs no write of its own.
+      const identifiedStatus = status.nodes === undefined ? status : withIdentity(status, runScratch);
+      return withSuspension(withHomesForObject(identifiedStatus), current, clock.now());
+    },
     onWritten: (before, stored) => announceDecisions(before, stored, services.events, context.logger),
     scratch: {
       restore: (status: NodeMaintenanceStatus) =>
