@@ -244,6 +244,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/watch-guests.ts',
+    counts: { readIsFailedStartOver: 1 },
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/watch/watch-guests.ts',
     counts: { watchGuests: 1 },
     reason: 'It is a shortcut. A second pass looks only at guests that are due anyway.',
   },

@@ -62,6 +62,9 @@ describe('the downtime in the totals of the history', () => {
       ]);
     });
 
+  it('has no text for an empty history', () =>
+    expect(describeTotals(totalHistory([], 0, [], 0, NOW), 0)).to.deep.equal([]));
+
   it('is unknown for a reboot without migrations, whose text has no total of migrations', () => {
     const totals = totalHistory([], 1, [], NOW - 1_000, NOW);
     expect(totals.unknownDowntimes).to.equal(1);

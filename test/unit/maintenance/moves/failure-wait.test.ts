@@ -55,6 +55,13 @@ describe("the next attempt of pve1's drain", () => {
     return whyAwaitingAttempt(contextOf(status), 'pve1', decision, NOW);
   }
 
+  it('names only the guests that another cause keeps on the node', () => {
+    const locked = { vmid: 101, name: 'db', why: { ...WAITING.why, message: 'it is locked' } };
+    expect(waitOf({ cooldowns: [cooling(100, 5)] }, { guests: [WAITING, locked] })?.details)
+      .to.include('101 db (it is locked)')
+      .and.not.include('web');
+  });
+
   const BOTH_FAILING = [failingTarget('pve2', 3), failingTarget('pve3', 4)];
   const withoutTarget = (vmid: number) => ({ vmid, block: 'TargetUnavailable' });
   for (const [situation, status, given, minutes] of [

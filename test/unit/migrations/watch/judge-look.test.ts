@@ -23,6 +23,7 @@ const suspect = (harm: GuestHarm, more: object = {}): GuestFinding => ({
 });
 const STOPPED = suspect({ state: 'Stopped' });
 const MOVED = { kind: 'Moved', node: 'pve3', leftTime: msAt(40) } as const;
+const FAILED_ON_TARGET = { state: 'Restarted', detail: 'no bridge' };
 const DAY = 86_400;
 
 /** Returns a look at this second, at a guest that has looked harmed for `suspectFor` seconds. */
@@ -256,6 +257,24 @@ describe('afterLook at a harmed guest', () => {
       { nodeWentDown: true },
       lookAt(90, MOVED),
       stays({ nodeWentDown: true, node: 'pve3', startTime: timeAt(0) }),
+    ],
+    [
+      'keeps the start time of a guest that runs elsewhere, and moves on to a third node',
+      { ...FAILED_ON_TARGET, node: 'pve1' },
+      lookAt(90, MOVED),
+      stays({ ...FAILED_ON_TARGET, node: 'pve3' }),
+    ],
+    [
+      'renews the start time of a guest that leaves the target where it did not start',
+      FAILED_ON_TARGET,
+      lookAt(90, MOVED),
+      stays({ ...FAILED_ON_TARGET, node: 'pve3', startTime: timeAt(90) }),
+    ],
+    [
+      'renews the start time of a stopped guest that moves between other nodes',
+      { node: 'pve1' },
+      lookAt(90, MOVED),
+      stays({ node: 'pve3', startTime: timeAt(90) }),
     ],
     ['drops an accepted guest that was moved', ACCEPTED, lookAt(110, MOVED), {}],
     ['keeps an accepted guest for a day', ACCEPTED, lookAt(100 + DAY, STOPPED), stays(ACCEPTED)],

@@ -7,9 +7,16 @@ import {
   watchGuests,
 } from '../../../../src/migrations/watch/watch-guests.ts';
 import type { ListedGuest, WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
-import { guest } from '../../../support/balancing/cluster-model.ts';
+import { guest, node } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext, readingAt, UNREACHABLE } from '../../../support/policies/look-context.ts';
-import { balanced, harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
+import {
+  balanced,
+  harmed,
+  incident,
+  msAt,
+  timeAt,
+  watched,
+} from '../../../support/policies/watch-entries.ts';
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
 interface Situation {
@@ -74,6 +81,38 @@ describe('watchGuests after a failed migration', () => {
     const rounds = [await round(record, { answers: { bootedAt: 'Unreachable' } }), await round(record)];
     expect(rounds.map(({ sightings }) => sightings.get(101)?.doubtsTarget)).to.deep.equal([true, false]);
   });
+});
+
+describe('the entry of a container that did not start on pve2, and runs on pve1', () => {
+  const upFor = (name: string, uptimeSeconds: number) => ({ ...node(name), uptimeSeconds });
+  const UNCHANGED = [upFor('pve1', 10), upFor('pve2', 10_000)];
+  const REBOOTED = [upFor('pve1', 10_000), upFor('pve2', 10)];
+  const laterFailure = incident({ failedStart: true, time: timeAt(299) });
+  for (const [situation, nodes, isFromBalancing, more, isKept] of [
+    ['pve2 has not rebooted', UNCHANGED, true, {}, true],
+    ['pve2 has rebooted', REBOOTED, true, {}, false],
+    ['pve2 has left the cluster', REBOOTED.slice(0, 1), true, {}, false],
+    [
+      'pve2 has rebooted, and another guest has failed there',
+      REBOOTED,
+      true,
+      { incidents: [laterFailure] },
+      false,
+    ],
+    ['pve2 has rebooted, but a maintenance had moved the container', REBOOTED, false, {}, true],
+    ['pve2 has rebooted, but the container is still down', REBOOTED, true, onSource('Stopped'), true],
+  ] as const)
+    it(`is ${isKept ? 'kept' : 'dropped'} if ${situation}`, async () => {
+      const reading = 'harmedGuests' in more ? { status: 'stopped' } : {};
+      const { lists } = await round(
+        { ...onSource('Restarted'), ...more },
+        {
+          answers: { seconds: 300, nodes, reading, guests: [guest(101, 'pve1', { type: 'lxc' })] },
+          context: { isFromBalancing: () => isFromBalancing },
+        },
+      );
+      expect(lists.harmedGuests ?? []).to.have.lengthOf(isKept ? 1 : 0);
+    });
 });
 
 describe('the next look of watchGuests', () => {

@@ -83,6 +83,9 @@ describe('the effect of a run', () => {
       history: [migration(100, 2, { companions: [{ vmid: 200, type: 'qemu', name: 'log' }] })],
       inventory: laterListing(200, 'pve1'),
     },
+    "another guest's migration has only just begun": {
+      inventory: { proxmoxTime: NOW, listedMigrations: laterListing(200, 'pve1').listedMigrations.slice(1) },
+    },
     'a node has become overloaded': { plan: loads(0.084, 'Overloaded') },
     'a new generation has the same spec': { policy: { ...POLICY, generation: 2 } },
     'a command has asked about the run, and the next one does not': {
@@ -112,6 +115,13 @@ describe('the effect of a run', () => {
     'the spec has changed': { policy: { ...POLICY, generation: 2, spec: policySpec({ tolerance: '5%' }) } },
     'a maintenance works on a node': { isMaintaining: true },
     'another guest has migrated since': { inventory: laterListing(200, 'pve1') },
+    'a guest of an earlier run has migrated since': {
+      history: [
+        migration(100),
+        migration(200, 90, { id: '1-def-200-0', endTime: formatTime(NOW - 89 * MINUTE) }),
+      ],
+      inventory: laterListing(200, 'pve1'),
+    },
     'its guest has migrated again since': { inventory: laterListing(100, 'pve2') },
     'a node has gone offline': { plan: loads(0.084, 'Offline') },
     'a node has been drained': { plan: loads(0.084, 'Maintenance') },
