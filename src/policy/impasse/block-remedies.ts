@@ -67,7 +67,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   HardToMigrate: 'The history shows what happened, and the wait ends by itself.',
   MovedBack: "Exclude the guest, or make that user's tool ignore which node a guest is on.",
   LeftLately: 'It may move back once those 24 hours are over.',
-  StorageFull: "Remove an unused disk, or free space on a target's storage.",
+  StorageFull: "Remove an unused disk whose data you no longer need, or free space on a target's storage.",
   NoGain: 'If that holds for every guest, you can accept the imbalance by raising the tolerance.',
 };
 
