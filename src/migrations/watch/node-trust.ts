@@ -100,7 +100,7 @@ export function unrepairedStarts(
 }
 
 /** Returns the failed starts for which this node receives no guests. */
-export function unrepairedStartsOn(node: BootedNode, record: WatchRecord, now: number): readonly Incident[] {
+function unrepairedStartsOn(node: BootedNode, record: WatchRecord, now: number): readonly Incident[] {
   const bootTime = listedBootTime(node.uptimeSeconds, now);
   return unrepairedStarts(record, now, () => bootTime).filter((each) => each.node === node.name);
 }

@@ -3,6 +3,7 @@ import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds, isLocalOrForbidden } from '../../lib/local-error.ts';
 import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { sendOnce } from '../send-once.ts';
@@ -17,7 +18,7 @@ import {
   suspicionAfter,
 } from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
-import { unrepairedStartsOn } from './node-trust.ts';
+import { unrepairedStarts } from './node-trust.ts';
 import { withRetreat } from './retreats.ts';
 import {
   isHarmed,
@@ -133,9 +134,12 @@ async function readIsFailedStartOver(
   guest: ListedGuest,
 ): Promise<boolean> {
   if (!isHarmed(guest) || harmStateOf(guest) !== 'RunsElsewhere' || !isFromBalancing(guest)) return false;
-  const { cluster, proxmoxTime } = await readInventory();
-  const target = cluster.nodes.find(({ name }) => name === guest.target);
-  return !target || !unrepairedStartsOn(target, lists(), proxmoxTime).some(({ vmid }) => vmid === guest.vmid);
+  const { cluster, quorate, proxmoxTime } = await readInventory();
+  // Without quorum, the uptime of another node is stale, so that its boot seems later than it was.
+  const target = cluster.nodes.find(({ name }) => quorate && name === guest.target);
+  const bootTime = target && listedBootTime(target.uptimeSeconds, proxmoxTime);
+  const starts = unrepairedStarts(lists(), proxmoxTime, () => bootTime);
+  return !starts.some(({ node, vmid }) => node === guest.target && vmid === guest.vmid);
 }
 
 async function storeLooks(

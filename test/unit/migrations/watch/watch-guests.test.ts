@@ -91,12 +91,18 @@ describe('the entry of a container that did not start on pve2, and runs on pve1'
   for (const [situation, nodes, isFromBalancing, more, isKept] of [
     ['pve2 has not rebooted', UNCHANGED, true, {}, true],
     ['pve2 has rebooted', REBOOTED, true, {}, false],
-    ['pve2 has left the cluster', REBOOTED.slice(0, 1), true, {}, false],
     [
       'pve2 has rebooted, and another guest has failed there',
       REBOOTED,
       true,
       { incidents: [laterFailure] },
+      false,
+    ],
+    [
+      'pve2 has rebooted, and the container has also failed on pve3',
+      REBOOTED,
+      true,
+      { incidents: [{ ...laterFailure, node: 'pve3', vmid: 101 }] },
       false,
     ],
     ['pve2 has rebooted, but a maintenance had moved the container', REBOOTED, false, {}, true],
@@ -112,6 +118,21 @@ describe('the entry of a container that did not start on pve2, and runs on pve1'
         },
       );
       expect(lists.harmedGuests ?? []).to.have.lengthOf(isKept ? 1 : 0);
+    });
+
+  for (const [situation, answers] of [
+    ['the inventory lacks pve2', { nodes: REBOOTED.slice(0, 1) }],
+    ['a node without quorum says that pve2 has rebooted', { nodes: REBOOTED, quorate: false }],
+  ] as const)
+    it(`is kept for a day if ${situation}`, async () => {
+      async function entriesAt(seconds: number) {
+        const { lists } = await round(onSource('Restarted'), {
+          answers: { ...answers, seconds, guests: [guest(101, 'pve1', { type: 'lxc' })] },
+          context: { isFromBalancing: () => true },
+        });
+        return lists.harmedGuests?.length ?? 0;
+      }
+      expect([await entriesAt(300), await entriesAt(90_000)]).to.deep.equal([1, 0]);
     });
 });
 
