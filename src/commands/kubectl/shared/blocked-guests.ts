@@ -4,6 +4,7 @@ import { vmidAndName } from '../../../balancing/model/guest-name.ts';
 import { descending } from '../../../lib/collections.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { countOf, extendToOthers, present } from '../../../lib/text/listing.ts';
+import { asSentence } from '../../../lib/text/sentence.ts';
 import { type ExplainedGuest, remedyFor } from '../../../presentation/guest-reasons.ts';
 import { hasWaitEnded } from '../../../presentation/guest-story.ts';
 import { withLocalTimes } from '../../../presentation/relative-time.ts';
@@ -25,12 +26,19 @@ export async function describeBlocks(
   request: PolicyCommandInput,
 ): Promise<readonly string[]> {
   if (entries.length === 0) return [];
-  const { guests } = await readGuestReports(request, policy).catch((error: unknown) => {
-    if (!isOperatorError(error)) throw error;
-    // The reports only add the causes, so the plan is shown without them.
-    return { guests: [] };
-  });
-  return entries.flatMap((entry) => describeBlock(entry, guests, policy, request));
+  const describeAll = (guests: readonly ExplainedGuest[]) =>
+    entries.flatMap((entry) => describeBlock(entry, guests, policy, request));
+  return await readGuestReports(request, policy).then(
+    ({ guests }) => describeAll(guests),
+    (error: unknown) => {
+      if (!isOperatorError(error)) throw error;
+      // The reports only add the causes, so the plan is shown without them.
+      return [
+        ...describeAll([]),
+        asSentence(`The exact causes could not be read: ${printable(error.message)}`),
+      ];
+    },
+  );
 }
 
 /** Returns one text for each reported cause that still holds, or else the general meaning of the reason. */

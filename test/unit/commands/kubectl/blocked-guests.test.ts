@@ -87,7 +87,7 @@ describe('kubectl cslb, for guests that cannot migrate,', () => {
       .to.include(
         `Guest 902 vm902 (Excluded): excluded by VMID. The same goes for guest 903 vm903. ${BLOCK_REMEDIES.Excluded} Guest 901 vm901 (Excluded): excluded by its tag db. 19 of`,
       )
-      .and.not.include('auto-rebalance');
+      .and.not.match(/auto-rebalance|could not be read/);
   });
 
   it("gives the reason's general meaning if there is no report", async () => {
@@ -102,10 +102,10 @@ describe('kubectl cslb, for guests that cannot migrate,', () => {
     );
   });
 
-  it("gives the reason's general meaning if the API server fails to list the reports", async () => {
-    expect(await outputFor('plan', EXCLUDED, { failsReports: true })).to.include(
-      'Guest 901 (Excluded): It is excluded',
-    );
+  it("gives the reason's general meaning, and says why, if the API server fails to list the reports", async () => {
+    expect(await outputFor('plan', EXCLUDED, { failsReports: true }))
+      .to.include('Guest 901 (Excluded): It is excluded')
+      .and.include('The exact causes could not be read: ');
   });
 
   it('takes no cause and no advice from a report that lacks a guest which the status names', async () => {
