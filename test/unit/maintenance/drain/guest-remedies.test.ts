@@ -89,6 +89,23 @@ describe('fateOf keeps a guest on its node, and advises', () => {
       expect(fateIn(guest, situation)).to.deep.include({ kind: 'Stays', remedies }));
 });
 
+describe('a VM with a local disk and no permission to copy it', () => {
+  it('is offered that permission beside a shutdown in a reboot if the disk fits on another node', () => {
+    expect(fateIn(localVm(101, 1), {})).to.deep.include({ permissions: ['CopyLocalDisks'] });
+  });
+
+  it('is offered only a shutdown in a reboot if the disk fits on no other node', () => {
+    const fate = fateIn(localVm(101, 1, 90), {});
+    expect(fate)
+      .to.deep.include({ remedies: ['ShutDownGuests'] })
+      .and.not.have.property('permissions');
+  });
+
+  it('is offered no shutdown in a Drain, even if the disk fits on no other node', () => {
+    expect(fateIn(localVm(101, 1, 90), DRAIN)).to.deep.include({ remedies: ['CopyLocalDisks'] });
+  });
+});
+
 describe('a guest that no permission frees in a Drain', () => {
   it('is told every change that it needs, each with its remedy', () => {
     const disk = volume({ key: 'ide2', kind: 'Image', storage: 'local', local: true });

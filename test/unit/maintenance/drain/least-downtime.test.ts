@@ -256,4 +256,11 @@ describe('when not all guests fit on the other nodes, a drain', () => {
       '100 ActOnGuests: the other nodes lack space on storage local (20Gi on pve2) to take all guests; free space on that storage, or move disks to another storage',
     ]);
   });
+
+  it('asks for both space and memory if the target lacks both', async () => {
+    const cluster = withRoom([2.5], [localVm(100, 2, 40), localVm(101, 1, 30)]);
+    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck.join()).to.match(
+      /^100 ActOnGuests,FreeCapacity: /,
+    );
+  });
 });

@@ -225,3 +225,10 @@ describe('shortageReason', () => {
     expect(why.message).not.to.include('shutting down');
   });
 });
+
+describe('shortageReason for a reboot whose target lacks only disk space', () => {
+  it('asks for capacity if no guest may be shut down', () => {
+    const cluster = withRoom([50], [localVm(100, 2, 40), localVm(101, 1, 30)]);
+    expect(assess(cluster, { kept: [100, 101] }).why.remedies).to.deep.equal(['FreeCapacity']);
+  });
+});

@@ -197,6 +197,12 @@ describe('the report of interrupted guests', () => {
     expect([world.listed(), world.message()]).to.deep.equal([[100], undefined]);
   });
 
+  it('remembers an unreadable guest beside one that is down', async () => {
+    const world = open({ status: { ...status, interrupted: [100, 101] }, unreadable: unreadable(101) });
+    await world.refresh();
+    expect(world.listed()).to.deep.equal([100, 101]);
+  });
+
   for (const [title, situation] of Object.entries<Situation>({
     'without quorum': { status, quorate: false },
     'for a drain': { status, action: 'Drain' },
