@@ -59,23 +59,22 @@ export function isAboutRules(kind: BlockKind): boolean {
   return ALL_REASONS[kind].group === 'Rules';
 }
 
-const PERMISSION_BLOCKS: ReadonlySet<string> = new Set(
-  Object.entries(ALL_REASONS).flatMap(([kind, { group }]) => (group === 'Permission' ? [kind] : [])),
-);
+/** A stored reason may come from a newer operator, so these traits are looked up by any text. */
+const TRAITS_BY_KIND: ReadonlyMap<string, BlockTraits> = new Map(Object.entries(ALL_REASONS));
 
 /** Whether a permission ends blocks of this kind. The guest may well need further permissions. */
 export function isAboutPermission(kind: string): boolean {
-  return PERMISSION_BLOCKS.has(kind);
+  return TRAITS_BY_KIND.get(kind)?.group === 'Permission';
 }
 
 /** Whether blocks of this kind last until somebody changes the guest, the cluster or a setting. */
 export function isLasting(kind: string): boolean {
-  return new Map(Object.entries(ALL_REASONS)).get(kind)?.nature === 'Lasting';
+  return TRAITS_BY_KIND.get(kind)?.nature === 'Lasting';
 }
 
 /** Whether blocks of this kind say nothing about a guest's ability to move in general. */
 export function isMomentary(kind: string): boolean {
-  return new Map(Object.entries(ALL_REASONS)).get(kind)?.group === 'Momentary';
+  return TRAITS_BY_KIND.get(kind)?.group === 'Momentary';
 }
 
 /** Whether blocks of this kind always concern a specific target. */
