@@ -114,7 +114,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const skip = (holder: LockHolder) => reportLocked(holder, options, isDryRun, io);
   if (sharedLock === undefined) return skip('AnyNode');
   const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
-    const { identity, formerIdentities, evidence, quorate } = withConfirmedChange(
+    const { identity, formerIdentities, identityEvidence, quorate } = withConfirmedChange(
       cluster.probe,
       confirmedChange,
     );
@@ -132,7 +132,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
         spec,
         identity,
         formerIdentities,
-        evidence,
+        identityEvidence,
         args: options.repeatedArgs,
         isDryRun,
         retriesNodes,

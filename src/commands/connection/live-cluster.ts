@@ -87,7 +87,10 @@ export async function withLiveCluster<T>(
     const name = nameIn(probed.identity);
     const missingHistory = connection ? undefined : MISSING_HISTORY.pvesh;
     const bundle = connection?.caCertificates;
-    const known = { ...withFingerprints(probed, bundle), evidence: evidenceOf(probed, settings, bundle) };
+    const known = {
+      ...withFingerprints(probed, bundle),
+      identityEvidence: identityEvidenceOf(probed, settings, bundle),
+    };
     return await use({ name, client, probe: known, missingHistory, endProgress: progress.end });
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
@@ -98,11 +101,11 @@ export async function withLiveCluster<T>(
   }
 }
 
-function evidenceOf(
+function identityEvidenceOf(
   cluster: KnownCluster,
   settings: ConnectionSettings,
   bundle: string | undefined,
-): StateCluster['evidence'] {
+): StateCluster['identityEvidence'] {
   if (backendOf(settings) === 'local') return 'OwnNode';
   return storedAuthorities(cluster, bundle).length > 0 ? 'StoredCa' : 'Name';
 }

@@ -10,7 +10,7 @@ import { readIfPresent } from '../files/state-directory.ts';
 
 export interface StateCluster extends KnownCluster {
   /** What says whether a file with a certificate's fingerprint is the cluster's. The default is `Name`. */
-  readonly evidence?: 'OwnNode' | 'StoredCa' | 'Name' | undefined;
+  readonly identityEvidence?: 'OwnNode' | 'StoredCa' | 'Name' | undefined;
 }
 
 /** Returns the name of a new state file, such as `balance-lab-0a1b2c3d.json`. */

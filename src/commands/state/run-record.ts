@@ -71,13 +71,13 @@ export async function createRunRecord({
   spec,
   identity,
   formerIdentities,
-  evidence,
+  identityEvidence,
   args = [],
   isDryRun = spec.mode === 'DryRun',
   retriesNodes = false,
   statedMode,
 }: RunRecordOptions): Promise<RunRecord> {
-  const known = await readStoredState(store, { identity, formerIdentities, evidence }, args);
+  const known = await readStoredState(store, { identity, formerIdentities, identityEvidence }, args);
   const firstIdentity = known?.identity ?? identity;
   let storedIdentity = known?.latestIdentity ?? identity;
   const runs = (known?.runs ?? 0) + 1;
@@ -199,10 +199,10 @@ export async function readStoredState(
 /** Whether a state is about the cluster. An unknown fingerprint may be from before a renewal, or another cluster's. */
 function isStateOf(state: StoredState, cluster: StateCluster): boolean {
   const { latestIdentity, maintenance, endedMaintenance, status, watch } = state;
-  const { evidence = 'Name' } = cluster;
+  const { identityEvidence = 'Name' } = cluster;
   const guests = [...(status.migrations ?? []), ...(status.displaced ?? []), ...unacceptedHarm(watch)];
   const hasWork = guests.length > 0 || (maintenance ?? endedMaintenance) !== undefined;
-  const isNameEnough = evidence === 'OwnNode' || (evidence === 'Name' && !hasWork);
+  const isNameEnough = identityEvidence === 'OwnNode' || (identityEvidence === 'Name' && !hasWork);
   return (isNameEnough ? isIdentityOf : isCertainIdentityOf)(latestIdentity, cluster);
 }
 
