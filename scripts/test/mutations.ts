@@ -25,7 +25,10 @@ const isChosen = ({ file }: HarmlessMutants) => !skipped.some(([, area]) => hasF
 console.log(`Mutating ${chosen.map(([name]) => name).join(', ')}`);
 const areas = chosen.map(([, area]) => area);
 const mutants: TriedMutant[] = [];
-for await (const mutant of runMutants(areas, (place) => countHarmless(place, HARMLESS))) mutants.push(mutant);
+for await (const mutant of runMutants(areas, (place) => countHarmless(place, HARMLESS))) {
+  if (mutant.file !== mutants.at(-1)?.file) console.log(`  ${mutant.file}`);
+  mutants.push(mutant);
+}
 for (const [name, area] of chosen) {
   const own = mutants.filter(({ file }) => hasFile(area, file));
   console.log(`${name}: ${own.filter(({ isKilled }) => isKilled).length} of ${own.length} mutants killed`);
