@@ -130,6 +130,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: NARROWS,
   },
   {
+    file: 'src/migrations/run/request-migration.ts',
+    counts: { requestMigration: 1 },
+    reason: NARROWS,
+  },
+  {
     file: 'src/migrations/outcome/evaluate-migration.ts',
     counts: { evaluateMigration: 1, groupOutcome: 1, isStartedOnTarget: 1 },
     reason: NARROWS,

@@ -68,6 +68,19 @@ describe('the status after an evaluation', () => {
     await run(1);
     expect(status()).to.deep.include({ dailyMigrations: [], exemptMigrations: [], displaced });
   });
+
+  for (const [situation, seesAllGuests] of [
+    ['forgets a displaced guest that is deleted', true],
+    ['keeps a displaced guest that may only be hidden from the token', false],
+  ] as const) {
+    it(situation, async () => {
+      const { proxmox, remember, run, status } = byOperator({ mode: 'DryRun' });
+      proxmox.hidesGuests = !seesAllGuests;
+      remember({ displaced: [{ vmid: 999, home: 'pve4', ties: ['BackupJob'], maintenanceUid: 'deleted' }] });
+      await run(1);
+      expect((status().displaced ?? []).map(({ vmid }) => vmid)).to.deep.equal(seesAllGuests ? [] : [999]);
+    });
+  }
 });
 
 describe('a plan that awaits approval', () => {

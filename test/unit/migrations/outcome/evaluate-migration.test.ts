@@ -208,6 +208,12 @@ describe('when HA moves several guests together, their migration', () => {
     });
   });
 
+  it('does not name the requested guest before its own cause', () => {
+    expect(judged(120, [failed, failed], undefined))
+      .to.have.property('message')
+      .that.matches(/^HA's migration ended/);
+  });
+
   it('reports the guests as separated only once no guest is migrating', () => {
     expect(judged(300, [arrived, left], undefined)).to.have.property('isApart', true);
     for (const other of [moving, arrived])

@@ -75,7 +75,11 @@ describe('the message of an ended migration', () => {
     ['HA has left the guest locked', ['target', arrived, { lock: 'migrate' }], /left locked/],
     ['the guest has a lock of another task', ['target', arrived, { lock: 'backup' }], /^Undecided$/],
     ['HA ignores the guest now', ['source', byHa('qmigrate'), { haState: 'ignored' }], /taken from HA/],
-    ["HA's task logged no error", ['source', byHa('qmigrate')], /on its source node\.$/],
+    [
+      "HA's task logged no error",
+      ['source', byHa('qmigrate')],
+      /^HA's migration ended .* on its source node\.$/,
+    ],
     [
       "HA's task logged only its status",
       ['source', byHa('qmigrate', { errorText: ABORTED.exitStatus })],

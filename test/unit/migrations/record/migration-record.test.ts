@@ -4,6 +4,7 @@ import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import {
   type MigrationEnd,
+  storedReason,
   withAdopted,
   withEnd,
   withIntent,
@@ -202,4 +203,16 @@ describe("a policy's status", () => {
     expect(statusProblems('BalancePolicy', ended)).to.deep.equal([]);
     expect(statusProblems('BalancePolicy', intent('a', {}, long))).to.deep.equal([]);
   });
+});
+
+describe("a migration's stored reason", () => {
+  const [purpose, evidence, reason] = ['pve1 is full.', 'It uses 95%.', 'The long form.'];
+  for (const [situation, parts, expected] of [
+    ['is its purpose and its evidence', { purpose, evidence }, 'pve1 is full. It uses 95%.'],
+    ['is its purpose alone if no figure supports that', { purpose, evidence: null }, purpose],
+    ['stays as it is in a stored plan, which has no evidence', { purpose }, reason],
+    ['is the long form without a purpose', { evidence }, reason],
+  ] as const) {
+    it(situation, () => expect(storedReason({ ...parts, reason } as PlannedMigration)).to.equal(expected));
+  }
 });
