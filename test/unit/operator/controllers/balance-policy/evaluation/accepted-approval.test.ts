@@ -32,7 +32,7 @@ describe('a waiting plan, while a maintenance migrates a guest,', () => {
     expect([policy.hasItsPlan(), policy.isAccepted()]).to.deep.equal([false, false]);
   });
 
-  it('stays if its approval was accepted before', async () => {
+  it('stays if its approval was accepted before the migration began', async () => {
     const policy = await waitingPolicy();
     policy.approve();
     await policy.run(70);
@@ -41,7 +41,7 @@ describe('a waiting plan, while a maintenance migrates a guest,', () => {
     expect([policy.hasItsPlan(), policy.isAccepted()]).to.deep.equal([true, true]);
   });
 
-  it('stays until that migration ends if it has no approval', async () => {
+  it('stays if nobody has approved the plan', async () => {
     const policy = await waitingPolicy();
     policy.migrateForMaintenance();
     await policy.run(70);
