@@ -43,7 +43,7 @@ ENTRYPOINT ["cslb"]
 CMD ["operator"]
 
 ARG BASE_IMAGE
-ARG VERSION=0.1.0
+ARG VERSION=0.2.0
 ARG REVISION=unknown
 ARG SOURCE=https://github.com/pve-cslb/pve-cslb-operator
 ARG CREATED=1970-01-01T00:00:00Z

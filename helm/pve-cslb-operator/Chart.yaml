@@ -2,8 +2,8 @@ apiVersion: v2
 name: pve-cslb-operator
 description: Keeps Proxmox VE clusters balanced from Kubernetes, by policies that are kept in Git
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.2.0
+appVersion: 0.2.0
 kubeVersion: '>= 1.31.0-0'
 home: https://github.com/pve-cslb/pve-cslb-operator
 icon: https://github.com/pve-cslb/pve-cslb-operator/raw/main/docs/images/icon.svg
@@ -31,7 +31,7 @@ annotations:
       url: https://github.com/pve-cslb/pve-cslb-operator/issues
   artifacthub.io/images: |
     - name: pve-cslb-operator
-      image: ghcr.io/pve-cslb/pve-cslb-operator:0.1.0
+      image: ghcr.io/pve-cslb/pve-cslb-operator:0.2.0
       platforms:
         - linux/amd64
         - linux/arm64

@@ -2,8 +2,8 @@ apiVersion: v2
 name: pve-cslb-policies
 description: Declares the Proxmox VE clusters and the policies by which pve-cslb-operator keeps them balanced
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.2.0
+appVersion: 0.2.0
 kubeVersion: '>= 1.31.0-0'
 home: https://github.com/pve-cslb/pve-cslb-operator
 icon: https://github.com/pve-cslb/pve-cslb-operator/raw/main/docs/images/icon.svg

@@ -12,7 +12,7 @@ import { TWO_MOVES } from '../../support/commands/two-moves.ts';
 import { nodeEnvironment, withNodeShells } from '../../support/proxmox-node/simulated-nodes.ts';
 import { ROOT_TOKEN, rootWithToken } from '../../support/simulator/scenarios.ts';
 
-const CHANGELOG = readFileSync(new URL('../../../CHANGELOG.md', import.meta.url), 'utf8');
+const STEPS = readFileSync(new URL('../../../docs/operations/early-builds.md', import.meta.url), 'utf8');
 /** The password of root@pam in `withNodeShells`. */
 const PASSWORD = 'correct horse battery';
 
@@ -36,7 +36,7 @@ interface Way {
   readonly withoutTerminal: Outcome;
   /** What the refusal tells the user. */
   readonly advice?: string;
-  /** The beginning of the changelog's step, if the last release behaves differently. */
+  /** The beginning of the upgrade step, if an early build behaves differently. */
   readonly upgradeStep?: string;
 }
 
@@ -234,9 +234,8 @@ describe('the ways to name a cluster for cslb balance', function () {
     }
   }
 
-  it('have an upgrade step wherever the last release behaves differently', () => {
-    const [, steps] = CHANGELOG.split('### Upgrade steps');
-    for (const { upgradeStep } of WAYS) if (upgradeStep) expect(steps).to.include(`- **${upgradeStep}`);
+  it('have an upgrade step wherever an early build behaves differently', () => {
+    for (const { upgradeStep } of WAYS) if (upgradeStep) expect(STEPS).to.include(`- **${upgradeStep}`);
   });
 
   it('name the cluster and the file of a found set-up beside its question, even with --quiet', async () => {

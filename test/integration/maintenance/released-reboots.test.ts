@@ -45,7 +45,7 @@ describe('the state file of a reboot from a release in which guests stayed by de
       places: ['pve1', 'pve1', 'pve2'],
     }));
 
-  it("leaves a half-done reboot's guests away after the changelog's upgrade step", async () => {
+  it("leaves a half-done reboot's guests away after the documented upgrade step", async () => {
     const commands = ['reboot --end', 'reboot pve2 --yes --restart-containers --no-return'];
     const { reboots, places } = await continueFrom('half-rebooted.json', 'pve2', ['pve1'], commands);
     expect(reboots).to.deep.equal(['pve2']);
