@@ -2,6 +2,7 @@ import { getOrCreate } from '../../lib/collections.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { describeOutcome, type GuestHarm } from '../watch/harm-messages.ts';
+import { hasFailedToStart } from '../watch/watch-state.ts';
 import { harmIn, type PresentGuest, readGuestState } from './guest-state.ts';
 
 /**
@@ -47,6 +48,6 @@ export async function readArrival(
 }
 
 /** Whether HA is about to start or relocate the guest. It does nothing for a paused VM, which it takes for running. */
-export function awaitsHa({ haManaged }: PresentGuest, { state, detail }: GuestHarm): boolean {
-  return haManaged && state === 'Stopped' && detail === undefined;
+export function awaitsHa({ haManaged }: PresentGuest, harm: GuestHarm): boolean {
+  return haManaged && harm.state === 'Stopped' && !hasFailedToStart(harm);
 }

@@ -5,6 +5,7 @@ import type { MigrationContext, RecordChange } from '../migration-context.ts';
 import { withHarmedAsHardToMigrate } from '../record/hard-to-migrate.ts';
 import { isOwnFailure } from './retreats.ts';
 import { withWatched } from './watch-record.ts';
+import { hasFailedToStart } from './watch-state.ts';
 import { withHarmInHistory } from './watched-migrations.ts';
 
 /** Copies what the cluster's watch has found into an owner's record. It writes only if that changes the record. */
@@ -15,7 +16,7 @@ export async function followHarm(context: MigrationContext): Promise<void> {
   // A maintenance blames a failed start on the node, so that the guest returns after the repair. A policy would try
   // the guest on one node after another, every day.
   const fragileGuests = [...harmedGuests, ...possiblyHarmedGuests].filter(
-    (guest) => guest.detail === undefined || (purpose === 'Balancing' && isOwnFailure(record.status, guest)),
+    (guest) => !hasFailedToStart(guest) || (purpose === 'Balancing' && isOwnFailure(record.status, guest)),
   );
   const withListedHarm: RecordChange = (status) =>
     withHarmedAsHardToMigrate(withHarmInHistory(status, harmedGuests), fragileGuests, clock.now());

@@ -4,7 +4,7 @@ import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
-import { causeOf, harmStateOf } from './watch-state.ts';
+import { causeOf, harmStateOf, hasFailedToStart } from './watch-state.ts';
 
 /** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
 
@@ -101,7 +101,7 @@ export function haResetCommands({
 
 /** Returns the message of a history entry whose guest was harmed. It has no command, because it outlives the harm. */
 export function describeOutcome(guest: HarmOnNode): string {
-  const cause = guest.detail ? ` It did not start (${guest.detail}).` : '';
+  const cause = hasFailedToStart(guest) ? ` It did not start (${guest.detail}).` : '';
   return `The guest ${describeHarmState(guest, 'pastPhrase')}.${cause} Check in Proxmox that it runs normally again.`;
 }
 
@@ -152,8 +152,8 @@ function describeHarmedGuest(guest: HarmedGuest): string {
     : doubtOf(state, locked);
   return present([
     describeFate(guest),
-    detail !== undefined && `It did not start (${detail}).`,
-    (detail === undefined || nodeWentDown) && doubt,
+    hasFailedToStart(guest) && `It did not start (${detail}).`,
+    (!hasFailedToStart(guest) || nodeWentDown) && doubt,
     follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
     describeRetreat(guest) ?? (command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`),
   ]).join(' ');

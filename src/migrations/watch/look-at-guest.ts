@@ -12,7 +12,7 @@ import type { GuestHarm } from './harm-messages.ts';
 import { locateGuest, readHasFailedOnTarget, readNodeFate } from './locate-guest.ts';
 import { checkLostTarget } from './lost-target.ts';
 import { isHarmed, type ListedGuest } from './watch-record.ts';
-import { causeOf, spansStart, tasksCountFrom } from './watch-state.ts';
+import { causeOf, hasFailedToStart, spansStart, tasksCountFrom } from './watch-state.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
@@ -207,7 +207,7 @@ async function readHasBooted(
 function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: RestartCause): boolean {
   if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || !mayHaveBeenDown(guest));
   // A guest that has failed to start on its target, and runs there now, shows that the node is repaired.
-  if (guest.detail !== undefined && guest.node === guest.target && !guest.nodeWentDown) return false;
+  if (hasFailedToStart(guest) && guest.node === guest.target && !guest.nodeWentDown) return false;
   // A guest that has crashed already, or that was taken off a broken node, stays harmed until a user restarts it.
   const wasRecovered =
     (guest.nodeWentDown === true || guest.retreat !== undefined) && guest.node !== guest.target;

@@ -1,5 +1,6 @@
 import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import type { GuestHarm } from './harm-messages.ts';
+import { hasFailedToStart } from './watch-state.ts';
 
 const MAY_BE_OWN_DOING: Readonly<Record<HarmedGuest['state'], boolean>> = {
   Stopped: true,
@@ -13,6 +14,6 @@ const MAY_BE_OWN_DOING: Readonly<Record<HarmedGuest['state'], boolean>> = {
 };
 
 /** Whether a guest can get into this state by itself. It can neither lock itself nor make its start fail. */
-export function mayBeOwnDoing({ state, locked, detail }: GuestHarm): boolean {
-  return MAY_BE_OWN_DOING[state] && !locked && detail === undefined;
+export function mayBeOwnDoing(harm: GuestHarm): boolean {
+  return MAY_BE_OWN_DOING[harm.state] && !harm.locked && !hasFailedToStart(harm);
 }

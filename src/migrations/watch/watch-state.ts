@@ -39,9 +39,14 @@ export function harmStateOf(guest: HarmedGuest): HarmState {
   return retreat === 'Due' || retreat === 'Blocked' || retreat === 'Forbidden' ? 'Retreating' : 'Harmed';
 }
 
+/** Whether a start of the guest has failed. Only such harm has a `detail`, which is the error of the start task. */
+export function hasFailedToStart({ detail }: { readonly detail?: string | undefined }): boolean {
+  return detail !== undefined;
+}
+
 /** Whether the guest has failed to start on its target, and runs on another node. */
-function hasStartedElsewhere({ state, detail, node, target }: HarmedGuest): boolean {
-  return state === 'Restarted' && detail !== undefined && node !== target;
+function hasStartedElsewhere(guest: HarmedGuest): boolean {
+  return guest.state === 'Restarted' && hasFailedToStart(guest) && guest.node !== guest.target;
 }
 
 /** Whether a failed migration has left the container on its target, where it has not run yet. */

@@ -8,7 +8,7 @@ import { countsAgainst, liveIncidents, withIncident, withoutProof } from './node
 import { mayBeOwnDoing } from './own-doing.ts';
 import { type RetreatCheck, withStage } from './retreats.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from './watch-record.ts';
-import { causeOf } from './watch-state.ts';
+import { causeOf, hasFailedToStart } from './watch-state.ts';
 
 /**
  * Decides whether a guest that is unwell is only listed as possibly harmed, or counts as harmed, which stalls the
@@ -64,7 +64,7 @@ function isBlamedOnTarget(
 function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefined {
   const { target: node, vmid, type } = guest;
   if (causeOf(guest) === 'Reboot' || !isBlamedOnTarget(guest, finding)) return undefined;
-  const hasFailedToStart = type === 'lxc' && guest.node === node && finding.harm.detail !== undefined;
+  const isFailedStart = type === 'lxc' && guest.node === node && hasFailedToStart(finding.harm);
   return {
     node,
     vmid,
@@ -72,7 +72,7 @@ function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefin
     time: formatTime(finding.time),
     ...(finding.nodeWentDown && { nodeWentDown: true }),
     ...(finding.lostTarget && { lostTarget: true }),
-    ...(hasFailedToStart && { failedStart: true }),
+    ...(isFailedStart && { failedStart: true }),
   };
 }
 
