@@ -4,9 +4,7 @@ import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
 import type { ReportFacts } from '../resources/report-coverage.ts';
-
-/** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */
-export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<StoredPolicy, 'metadata'>>;
+import { type PolicyFacts, withoutOutdatedPlan } from './readiness.ts';
 
 /** A PveCluster without its connection, which no view shows. */
 type RecordedCluster = Omit<StoredCluster, 'spec'>;
@@ -49,6 +47,8 @@ export interface StoredClusterFacts extends ClusterFacts {
   readonly reports: readonly StoredReport[];
 }
 
+export type FactsWithPolicy = StoredClusterFacts & { readonly policy: StoredPolicy };
+
 /** The objects that the user may read. */
 export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | 'lease' | 'commands'> {
   readonly policies: readonly StoredPolicy[];
@@ -74,13 +74,15 @@ export function groupByCluster(objects: VisibleObjects): readonly StoredClusterF
   ];
 }
 
-export function factsOfPolicy(policy: StoredPolicy, objects: VisibleObjects): StoredClusterFacts {
+/** The facts' copy of the policy lacks a plan that a maintenance has outdated, so views must read that copy. */
+export function factsOfPolicy(policy: StoredPolicy, objects: VisibleObjects): FactsWithPolicy {
   const { namespace, name } = policy.metadata;
   const { policies, allPolicies = policies, reports = [], statusChanges } = objects;
+  const facts = factsOfCluster(clusterKeyOf(policy), objects);
   return {
-    ...factsOfCluster(clusterKeyOf(policy), objects),
+    ...facts,
     id: `policy/${objectKey(policy)}`,
-    policy,
+    policy: withoutOutdatedPlan(policy, facts),
     otherPolicies: allPolicies.filter(
       (other) => clusterKeyOf(other) === clusterKeyOf(policy) && objectKey(other) !== objectKey(policy),
     ),

@@ -5,7 +5,7 @@ import { hasEmergencyStop, isDraft, isSuspended } from '../api/suspension.ts';
 import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type ProblemView, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { describeOpenMaintenances } from './maintenance-headline.ts';
 import { describePosition } from './maintenance-progress.ts';
@@ -20,6 +20,7 @@ import {
   keptReliefNodes,
   maintenanceMessage,
   noteWithCommand,
+  type PolicyFacts,
   predatesMaintenance,
   readyMessage,
   readyWarnings,

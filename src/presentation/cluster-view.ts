@@ -71,7 +71,7 @@ export interface ClusterView extends NodesView {
 export interface GuestWork extends GuestHolds {
   /** The migrations in flight, each with the name of its maintenance if it has one. */
   readonly migrations: readonly (MigrationEntry & { readonly maintenance?: string })[];
-  /** The migrations of the policy's plan. Undefined while a maintenance has outdated it. */
+  /** The migrations of the policy's plan. Undefined without a plan, as when a maintenance has outdated it. */
   readonly planned: readonly JobEntry[] | undefined;
   /** The policy's cooldowns that have not ended. */
   readonly cooldowns: readonly CooldownEntry[];

@@ -7,8 +7,10 @@ import { abbreviateList, present } from '../lib/text/listing.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import { cpuReliefNodes } from '../policy/evaluation/kept-relief.ts';
 import { isSuspendedByTool } from '../resources/deployment-tools.ts';
-import type { StoredMaintenance } from '../resources/kinds.ts';
-import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
+import type { StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
+
+/** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */
+export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<StoredPolicy, 'metadata'>>;
 
 /** Returns the Ready condition, or a placeholder if no operator has reconciled the object. */
 export function readyOf(
@@ -58,7 +60,12 @@ export function approvalState(policy: PolicyFacts): 'Approved' | 'Awaited' | und
   return isEarly || activity === 'AwaitingApproval' ? 'Awaited' : undefined;
 }
 
-type Owners = Pick<ClusterFacts, 'policy' | 'maintenances' | 'commands'>;
+interface Owners {
+  readonly policy?: PolicyFacts | undefined;
+  readonly maintenances: readonly StoredMaintenance[];
+  /** Set if the facts come from a state file. */
+  readonly commands?: object | undefined;
+}
 
 /** Whether a maintenance works on a node, or has done so since the policy last read the cluster. */
 export function predatesMaintenance({ policy, maintenances }: Owners): boolean {
@@ -71,7 +78,7 @@ export function predatesMaintenance({ policy, maintenances }: Owners): boolean {
 }
 
 /** Whether a maintenance has outdated the policy's plan. A plan that runs, has run, is approved or is kept for a window stays. */
-export function isPlanOutdated(owners: Owners): boolean {
+function isPlanOutdated(owners: Owners): boolean {
   const { policy, commands } = owners;
   const { plan, migrations = [], history = [] } = policy?.status ?? {};
   const endedCount = history.filter((entry) => plan && belongsToPlan(entry, plan.id)).length;
@@ -80,6 +87,14 @@ export function isPlanOutdated(owners: Owners): boolean {
   if (approvalState(policy) === 'Approved' || keptReliefNodes(policy)) return false;
   // A view of a state file has just read the cluster, whatever the last run has found.
   return predatesMaintenance(owners) || (!commands && awaitsMaintenance(policy));
+}
+
+/** Returns the policy without an outdated plan and its predicted loads. The stored plan stays, because a return yields to it. */
+export function withoutOutdatedPlan(policy: StoredPolicy, owners: Owners): StoredPolicy {
+  if (!policy.status || !isPlanOutdated({ ...owners, policy })) return policy;
+  const { plan: _, ...status } = policy.status;
+  const nodes = status.nodes?.map(({ plannedCpu, plannedMemory, plannedWeight, ...node }) => node);
+  return { ...policy, status: { ...status, ...(nodes && { nodes }) } };
 }
 
 /** Returns the word for an object that starts nothing, because an emergency stop has other commands than a suspension. */

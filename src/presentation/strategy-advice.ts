@@ -1,5 +1,5 @@
 import { isManagedByTool, manifestEdit } from '../resources/deployment-tools.ts';
-import type { PolicyFacts } from './cluster-facts.ts';
+import type { PolicyFacts } from './readiness.ts';
 
 /** Why the strategy Cslb is at fault, what Optimize would do, and how to switch. */
 export interface StrategyAdviceView {

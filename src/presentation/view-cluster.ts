@@ -11,7 +11,6 @@ import { viewLoadSeries } from './charts/view-load-series.ts';
 import {
   type ClusterFacts,
   groupByCluster,
-  type PolicyFacts,
   type StoredClusterFacts,
   type VisibleObjects,
 } from './cluster-facts.ts';
@@ -25,9 +24,9 @@ import { describeNextMigrations, planHeading } from './plan-heading.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import {
   approvalState,
-  isPlanOutdated,
   maintenanceMessage,
   noteBesideButton,
+  type PolicyFacts,
   readyRemarks,
 } from './readiness.ts';
 import { storedJob } from './stored-job.ts';
@@ -111,7 +110,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
     evaluated: status.lastEvaluationTime,
     ...viewNodes(facts, now),
     loadSeries: viewLoadSeries(withMergedHistory(facts), parseDuration(policy.spec.interval) ?? 0),
-    blocked: isPlanOutdated(facts) ? [] : (status.plan?.blocked ?? []),
+    blocked: status.plan?.blocked ?? [],
   };
 }
 
@@ -126,7 +125,7 @@ function viewGuestWork(facts: ClusterFacts, now: number): GuestWork {
         (status?.migrations ?? []).map((entry) => ({ ...entry, maintenance: metadata.name })),
       ),
     ],
-    planned: isPlanOutdated(facts) ? undefined : storedJob(plan).migrations,
+    planned: plan && storedJob(plan).migrations,
     cooldowns: cooldowns.filter(({ until }) => Date.parse(until) > now),
     fates: maintenances.flatMap((each) => guestFates(each, now)),
     unavailableNodes: unavailableNodes(facts),

@@ -2,10 +2,11 @@ import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import { isBooting, isInMaintenance } from '../api/node-states.ts';
 import { uncapitalize } from '../lib/text/sentence.ts';
-import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
 import { maintainedNames, offlineNames } from './current-nodes.ts';
 import { stalenessProblems, withLeaseCaveat } from './problems/staleness.ts';
+import type { PolicyFacts } from './readiness.ts';
 
 /** How long an evaluation may be overdue before the last failover verdict is treated as unknown. */
 const MAX_DELAY_MS = 900_000;

@@ -20,10 +20,9 @@ import {
   mergedReboots,
   withMergedHistory,
 } from './merged-history.ts';
-import { isPlanOutdated } from './readiness.ts';
 import { nodesOfJob, storedJob } from './stored-job.ts';
 
-type Owners = Pick<ClusterFacts, 'policy' | 'maintenances' | 'commands'>;
+type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
 
 /** Returns the finished migrations of all policies and maintenances of the cluster, even of deleted ones, newest first. */
 export function clusterHistory(sources: HistorySources): readonly PastMigration[] {
@@ -34,7 +33,7 @@ export function clusterHistory(sources: HistorySources): readonly PastMigration[
 }
 
 /**
- * Returns the current plan with the state of each migration, or undefined if there is none or it is outdated. During a
+ * Returns the current plan with the state of each migration, or undefined if there is none. During a
  * NodeMaintenance, the maintenance's migrations are shown instead, because the policy's plan cannot run.
  */
 export function viewPlan(owners: Owners): PlanView | undefined {
@@ -47,10 +46,10 @@ export function viewPlan(owners: Owners): PlanView | undefined {
     : viewPolicyPlan(owners);
 }
 
-/** Returns the policy's own plan, even during a maintenance. Undefined if there is none or it is outdated. */
+/** Returns the policy's own plan, even during a maintenance. Undefined if there is none. */
 export function viewPolicyPlan(owners: Owners): PlanView | undefined {
   const plan = policyPlan(owners.policy?.status ?? {});
-  return plan.migrations.length === 0 || isPlanOutdated(owners) ? undefined : plan;
+  return plan.migrations.length === 0 ? undefined : plan;
 }
 
 /** Returns the migrations of a policy's plan that have not started. */

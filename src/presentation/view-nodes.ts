@@ -7,7 +7,6 @@ import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './cluster-view.ts';
 import { type CurrentNode, currentNodes, maintainedNames, offlineNames } from './current-nodes.ts';
-import { isPlanOutdated } from './readiness.ts';
 import { storedJob } from './stored-job.ts';
 import { viewNodeFailover } from './view-failover.ts';
 
@@ -32,8 +31,7 @@ export function viewNodes(facts: ClusterFacts, nowMs: number): NodesView {
   const current = currentNodes(facts);
   const offline = offlineNames(current);
   // The policy's plan cannot run during a maintenance, and the maintenance's migrations are shown instead.
-  const showsForecast =
-    facts.maintenances.every((each) => each.status?.node === undefined) && !isPlanOutdated(facts);
+  const showsForecast = facts.maintenances.every((each) => each.status?.node === undefined);
   const nodes = current.map((node) => ({
     ...node,
     ...planProgress(node.name, status, offline),

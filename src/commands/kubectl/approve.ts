@@ -7,7 +7,7 @@ import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { startCondition } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
 import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
-import { describePause, isPlanOutdated } from '../../presentation/readiness.ts';
+import { describePause } from '../../presentation/readiness.ts';
 import { localTime, type Reader, relativeTime } from '../../presentation/relative-time.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
@@ -98,7 +98,7 @@ async function pendingPlan(policy: StoredPolicy, request: PolicyCommandInput) {
     throw reject(`is ${describePause(policy)}. Resume it first, and it makes a new plan.`);
   const plan = planAwaitingApproval(policyOf(policy), request.io.clock.now())?.plan;
   if (!plan || plan.migrationCount === 0) throw reject('has no plan that waits for approval.');
-  if (isPlanOutdated(factsOfPolicy(policy, await readVisibleObjects(request))))
+  if (!factsOfPolicy(policy, await readVisibleObjects(request)).policy.status?.plan)
     throw reject(
       `has a plan that a maintenance has outdated, so nothing was approved. Once that work has ended, look at the plan again: ${request.commandFor('plan', policy)}`,
     );

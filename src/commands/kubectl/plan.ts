@@ -2,11 +2,11 @@ import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-polic
 import { isAboutPermission } from '../../balancing/model/block.ts';
 import { partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
-import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
+import { type ClusterFacts, type FactsWithPolicy, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
-import { approvalState, isPlanOutdated, readyRemarks } from '../../presentation/readiness.ts';
+import { approvalState, readyRemarks } from '../../presentation/readiness.ts';
 import { describePlanExpiry, describePlanState, relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan, viewPolicyPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -31,23 +31,19 @@ export const currentPlan = policyCommand({
     const lines = new Map(
       await Promise.all(
         shownPolicies.map(
-          async (policy) =>
-            [policy, await clusterLines(policy, factsOfPolicy(policy, objects), request)] as const,
+          async (policy) => [policy, await clusterLines(factsOfPolicy(policy, objects), request)] as const,
         ),
       ),
     );
     return outputPerPolicy(objects.policies, request.style, (policy) => ({
       lines: lines.get(policy) ?? [],
-      report: { plan: policy.status?.plan ?? null },
+      report: { plan: factsOfPolicy(policy, objects).policy.status?.plan ?? null },
     }));
   },
 });
 
-async function clusterLines(
-  policy: StoredPolicy,
-  facts: ClusterFacts,
-  request: PolicyCommandInput,
-): Promise<readonly string[]> {
+async function clusterLines(facts: FactsWithPolicy, request: PolicyCommandInput): Promise<readonly string[]> {
+  const { policy } = facts;
   const plan = policy.status?.plan;
   const view = viewPolicyPlan(facts);
   const sections =
@@ -105,8 +101,7 @@ async function verdictSections(
   request: PolicyCommandInput,
 ): Promise<Sections> {
   const { io, style, wrap } = request;
-  const { evaluation } = policy.status ?? {};
-  const plan = isPlanOutdated(facts) ? undefined : policy.status?.plan;
+  const { evaluation, plan } = policy.status ?? {};
   const table = tableViewOf(io, style);
   const { verdict, movability, activity } = verdictLines(facts, request);
   const view = viewPlan(facts);

@@ -4,6 +4,7 @@ import { orAborted } from '../../lib/abort.ts';
 import { isOperatorError, usageError } from '../../lib/errors.ts';
 import {
   type ClusterFacts,
+  type FactsWithPolicy,
   factsOfPolicy,
   groupByCluster,
   type VisibleObjects,
@@ -12,7 +13,7 @@ import { summarizeCluster } from '../../presentation/cluster-headline.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { statusesOf } from '../../presentation/merged-history.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
-import { approvalState, describePause, isPlanOutdated, readyOf } from '../../presentation/readiness.ts';
+import { approvalState, describePause, readyOf } from '../../presentation/readiness.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -129,7 +130,6 @@ function render(
   const lines =
     objects.policies.length === 1
       ? onePolicy(
-          policy,
           factsOfPolicy(policy, objects),
           observation ?? observe(undefined, statusWithAllMigrations(policy, objects), request.io.clock.now()),
           request,
@@ -143,9 +143,7 @@ function render(
 function statusWithAllMigrations(policy: StoredPolicy, objects: VisibleObjects) {
   const facts = factsOfPolicy(policy, objects);
   const migrations = statusesOf(facts).flatMap((each) => each.migrations ?? []);
-  const { plan, ...status } = policy.status ?? {};
-  const currentPlan = plan && !isPlanOutdated(facts) && { plan };
-  return { ...status, ...currentPlan, migrations, history: clusterHistory(facts) };
+  return { ...facts.policy.status, migrations, history: clusterHistory(facts) };
 }
 
 /**
@@ -175,12 +173,12 @@ function listsBoundGuests({ status: { movability, plan } = {} }: StoredPolicy): 
 }
 
 function onePolicy(
-  policy: StoredPolicy,
-  facts: ClusterFacts,
+  facts: FactsWithPolicy,
   observation: Observation,
   request: ViewInput,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
+  const { policy } = facts;
   const { io, style, commandFor } = request;
   const now = io.clock.now();
   const pointer =
@@ -196,9 +194,7 @@ function onePolicy(
     ...movability,
     ...activity,
     ...(outlook ? request.wrap(outlook) : []),
-    ...(approvalState(policy) === 'Awaited' && !isPlanOutdated(facts)
-      ? [`Approve it with: ${commandFor('approve', policy)}`]
-      : []),
+    ...(approvalState(policy) === 'Awaited' ? [`Approve it with: ${commandFor('approve', policy)}`] : []),
     '',
   ];
   const caption = isStale ? ['Last known state, which may have changed:'] : [];
@@ -254,7 +250,8 @@ function policyTable(objects: VisibleObjects, request: ViewInput): readonly stri
 }
 
 function statusReport(policy: StoredPolicy, objects: VisibleObjects, now: number) {
-  const { spec, status = {} } = policy;
+  const facts = factsOfPolicy(policy, objects);
+  const { spec, status = {} } = facts.policy;
   const { status: ready, message } = readyOf(policy);
   return reportOf(policy, {
     mode: spec.mode,
@@ -269,6 +266,6 @@ function statusReport(policy: StoredPolicy, objects: VisibleObjects, now: number
     movability: status.movability ?? null,
     nodes: status.nodes ?? [],
     migrations: status.migrations ?? [],
-    problems: findProblems(factsOfPolicy(policy, objects), now),
+    problems: findProblems(facts, now),
   });
 }

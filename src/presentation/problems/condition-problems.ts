@@ -6,8 +6,9 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { openHarm } from '../../migrations/watch/watch-record.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
+import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
+import { type PolicyFacts, predatesMaintenance } from '../readiness.ts';
 import { severityOf } from './severity.ts';
 
 /** The problem titles for specific Ready reasons. Other reasons get a default title. */
@@ -50,7 +51,7 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
         'Guests are away from the node they depend on',
       ),
     ),
-    ...(policy && !isConsequence(policy) ? policyProblems(policy) : []),
+    ...(policy && !isConsequence(policy) ? policyProblems(policy, maintenances) : []),
   ].map((problem) => withRebootNote(problem, maintenances));
 }
 
@@ -74,7 +75,10 @@ export function maintenanceProblems({ metadata, status }: StoredMaintenance): re
   return notReady(status?.conditions, 'MaintenanceStalled', title).map((problem) => ({ ...problem, title }));
 }
 
-function policyProblems(policy: PolicyFacts): readonly ProblemView[] {
+function policyProblems(
+  policy: PolicyFacts,
+  maintenances: readonly StoredMaintenance[],
+): readonly ProblemView[] {
   const conditions = policy.status?.conditions;
   const ready = findCondition(conditions, 'Ready');
   // Skip the Unknown conditions that only repeat the reason of `Ready`. A failed evaluation copies that
@@ -91,7 +95,7 @@ function policyProblems(policy: PolicyFacts): readonly ProblemView[] {
     ...(ready?.reason === 'RuleConflict'
       ? []
       : notReady(conditions, 'PolicyNotReady', 'Balancing has stopped')),
-    ...stuckDrain(findCondition(findings, 'Drained'), policy),
+    ...stuckDrain(findCondition(findings, 'Drained'), policy, predatesMaintenance({ policy, maintenances })),
     ...brokenRules(policy),
     ...fromCondition(failover, 'NoFailover', failoverTitle),
     ...fromCondition(
@@ -102,7 +106,12 @@ function policyProblems(policy: PolicyFacts): readonly ProblemView[] {
   ];
 }
 
-function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFacts): readonly ProblemView[] {
+/** @param isHeldUp Whether a maintenance keeps the policy from planning the drain. */
+function stuckDrain(
+  drained: Condition | undefined,
+  { spec, status }: PolicyFacts,
+  isHeldUp: boolean,
+): readonly ProblemView[] {
   const { drainNodes } = spec.placement;
   const isPlanned = status?.plan?.migrations.some(({ source }) => matchesAnyGlob(drainNodes, source));
   const title = (state: string) => `The drain of ${abbreviateList(drainNodes, 3)} is ${state}`;
@@ -112,7 +121,9 @@ function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFact
   // `Migrating`, even if the plan moves no guest off the drained nodes.
   const severity = severityOf(drained) ?? 'Warning';
   const message = status?.evaluation?.notDrained ?? drained.message;
-  return [{ kind: 'DrainStuck', severity, title: title(isPlanned ? 'waiting' : 'stuck'), message }];
+  return [
+    { kind: 'DrainStuck', severity, title: title(isPlanned || isHeldUp ? 'waiting' : 'stuck'), message },
+  ];
 }
 
 function brokenRules({ status = {} }: PolicyFacts): readonly ProblemView[] {

@@ -4,12 +4,16 @@ import { isSuspended } from '../../../../src/api/suspension.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import {
+  condition,
   drainingMaintenance,
   failedPlanPolicy,
   minutesAgo,
   NOW,
+  placement,
+  planFor,
   policyWith,
   reportWith,
+  threeNodes,
 } from '../../../support/policies/cluster-states.ts';
 import { demoMaintenance, endedEntry } from '../../../support/policies/demo-policy.ts';
 import { commandClock } from '../../../support/virtual-time/command-clock.ts';
@@ -87,6 +91,27 @@ describe('kubectl cslb during a maintenance', () => {
         /The policy waits while maintenance kernel is at work\. Plan of that maintenance: 1 of 3 done.*qemu\/202.*2 of 2 failed.*No bridge vmbr7/,
       )
       .and.not.include('8.0%');
+  });
+
+  it('hides a plan that the maintenance has outdated, in JSON as in text', async () => {
+    const nodes = threeNodes().map((node) => ({ ...node, plannedMemory: '61.0%' }));
+    const plan = planFor(101);
+    server.put(policyWith({ plan, nodes, activity: 'AwaitingApproval' }, { mode: 'Approve' }));
+    const shown = async () => [
+      await output('plan'),
+      await output('plan', '--output', 'json'),
+      await output('status', '--output', 'json'),
+    ];
+    for (const text of await shown()) expect(text).not.to.include(plan.id).and.not.include('61.0%');
+    expect((await run('approve')).stderr).to.match(/maintenance\s+has\s+outdated/);
+    server.put(demoMaintenance({}));
+    for (const text of await shown()) expect(text).to.match(new RegExp(`${plan.id}|61\\.0%`));
+  });
+
+  it("calls a policy's own drain waiting, and not stuck, while the maintenance hides its plan", async () => {
+    const conditions = [condition('Drained', 'False', 'GuestsLeft')];
+    server.put(policyWith({ plan: planFor(101), conditions }, placement({ drainNodes: ['pve1'] })));
+    expect(await output('status')).to.include('The drain of pve1 is waiting.');
   });
 
   it("merges the policy's and the maintenance's history by time, but keeps the two apart in JSON", async () => {
