@@ -3,7 +3,8 @@ import { wrapWithPrefix } from '../../src/commands/terminal/table.ts';
 const WIDTH = 79;
 
 /**
- * Converts the list items of CHANGELOG.md to a Debian changelog, with one entry for each version.
+ * Converts the list items of CHANGELOG.md to a Debian changelog, with one entry for each version. An entry must not be
+ * empty, so a section without a list gives its text as one item.
  * @param version The package's version. The first entry must have it, even for a pre-release.
  * @param builtAt The date of a section that has none yet.
  */
@@ -18,7 +19,8 @@ export function debianChangelog(
   const [, ...sections] = markdown.split(/^## /m);
   const entries = sections.map((section, index) => {
     const [, released = '', day] = /^\[(.*?)\](?: - (\d{4}-\d\d-\d\d))?/.exec(section) ?? [];
-    const items = Array.from(section.matchAll(/^- (.*(?:\n {2}.*)*)/gm), ([, item = '']) =>
+    const listItems = Array.from(section.matchAll(/^- (.*(?:\n {2}.*)*)/gm), ([, item = '']) => item);
+    const items = (listItems.length > 0 ? listItems : [section.replace(/^.*/, '').trim()]).map((item) =>
       item.replace(/\s+/g, ' ').replace(/\[([^[\]]*)\]\([^()]*\)/g, '$1'),
     );
     const date = (day === undefined ? builtAt : new Date(day)).toUTCString().replace('GMT', '+0000');
