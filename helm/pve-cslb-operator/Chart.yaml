@@ -37,7 +37,9 @@ annotations:
         - linux/arm64
   artifacthub.io/changes: |
     - kind: added
-      description: The operator, its CustomResourceDefinitions, alerts and a dashboard
+      description: Drains and reboots empty a node that is in Proxmox's maintenance mode
+    - kind: fixed
+      description: A bug in the watch of guests or in the controller of Kubernetes nodes raises its alert
   artifacthub.io/crds: |
     - kind: PveCluster
       version: v1alpha1

@@ -28,5 +28,5 @@ annotations:
     - name: Support
       url: https://github.com/pve-cslb/pve-cslb-operator/issues
   artifacthub.io/changes: |
-    - kind: added
-      description: Clusters, their credentials and CAs, and policies, from one file of values
+    - kind: changed
+      description: The chart has the same version as the operator's chart, and its values are unchanged
