@@ -1,6 +1,7 @@
 import type { ClusterAccess } from './cluster-access.ts';
 import { startBackup } from './guests/backup.ts';
 import { addHarmRule, harmGuest } from './guests/harm.ts';
+import { setRequestedState } from './ha/requests.ts';
 import { actAsUser, takeSnapshot } from './ha/user-actions.ts';
 import { panic } from './nodes/power.ts';
 import {
@@ -58,6 +59,9 @@ export function createHarmControl({ cluster, settle, nodeOf, guestOf }: ClusterA
     },
     /** Does what root@pam does to a guest in the web UI. Returns the task's UPID. */
     actAsUser: (vmid: number, action: UserAction) => actAsUser(cluster, guestFor(vmid, action), action).upid,
+    /** Does what `ha-manager set --state` does, and throws if Proxmox refuses that. */
+    requestHaState: (vmid: number, state: Parameters<typeof setRequestedState>[1]) =>
+      setRequestedState(guestOf(vmid), state),
     /** Starts a snapshot task, which locks the guest, and keeps a VM's QEMU from answering. Returns its UPID. */
     snapshot: (vmid: number, durationMs: number) => takeSnapshot(cluster, guestOf(vmid), durationMs).upid,
     /** Starts a vzdump task for one guest, which it locks meanwhile. Returns the task's UPID. */

@@ -56,7 +56,13 @@ function decide(cluster: Cluster, guest: Guest, service: Service): void {
     enterState(cluster, service, 'freeze');
     return;
   }
+  readQueuedStop(service);
   switch (service.state) {
+    case 'error':
+      if (service.resource.state !== 'disabled') break;
+      service.failedNodes = [];
+      enterState(cluster, service, 'request_stop');
+      break;
     case 'freeze':
       if (agentMode === 'active')
         enterState(cluster, service, wantsToRun(service) ? 'started' : 'request_stop');
@@ -81,6 +87,13 @@ function decide(cluster: Cluster, guest: Guest, service: Service): void {
       recover(cluster, guest, service);
       break;
   }
+}
+
+/** A queued stop changes the requested state of a started service, and is dropped for a stopped one. It waits in other states. */
+function readQueuedStop(service: Service): void {
+  if (!service.isStopQueued || !['started', 'request_start', 'stopped'].includes(service.state)) return;
+  service.isStopQueued = false;
+  if (service.state !== 'stopped') service.resource = { ...service.resource, state: 'stopped' };
 }
 
 function wantsToRun(service: Service): boolean {

@@ -1,23 +1,35 @@
 import type { Cluster } from '../world/cluster.ts';
 import { delay } from '../world/engine/process.ts';
-import { type Guest, kindOf } from '../world/guest.ts';
+import { type Guest, kindOf, serviceId } from '../world/guest.ts';
 import type { MoveRequest } from '../world/service.ts';
-import type { Task } from '../world/tasks/task.ts';
+import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { availableNodes, checkMove } from './placement.ts';
 import { serviceOf } from './service.ts';
 
 const QUEUE_MS = 1_000;
 
-/** Starts a task that only sets the guest's requested HA state. The HA manager and agent act on it later. */
+/**
+ * Starts a task that only passes a start or a stop on to HA. A start sets the guest's requested state at once. A stop
+ * waits for the manager's next round, which sets that state, and so undoes a start that came in between.
+ */
 export function requestHaState(cluster: Cluster, guest: Guest, action: 'start' | 'stop', user: string): Task {
   const { vmid, service } = guest;
   const node = cluster.node(guest.node);
   return cluster.tasks.start({ node, type: `ha${action}`, id: String(vmid), user }, function* (task) {
     task.log.push(`Requesting HA ${action} for ${kindOf(guest)} ${vmid}`);
     yield delay(cluster.timeline, QUEUE_MS);
-    const state = action === 'start' ? 'started' : 'stopped';
-    if (service) service.resource = { ...service.resource, state };
+    if (action === 'start') setRequestedState(guest, 'started');
+    else if (service) service.isStopQueued = true;
   });
+}
+
+/** Does what `ha-manager set --state` does. Only `disabled` is accepted while the manager reports `error`. */
+export function setRequestedState(guest: Guest, state: 'started' | 'stopped' | 'disabled'): void {
+  const { service } = guest;
+  if (!service) throw new TaskFailure(`no such resource '${serviceId(guest)}'`);
+  if (service.state === 'error' && state !== 'disabled')
+    throw new TaskFailure(`service '${serviceId(guest)}' in error state, must be disabled and fixed first`);
+  service.resource = { ...service.resource, state };
 }
 
 /** Submits a move request, as `ha-manager migrate` does. The HA manager reads it in its next round. */

@@ -11,6 +11,8 @@ export interface Service {
   target: string | undefined;
   /** A requested move that waits for the manager's next round. */
   request: MoveRequest | undefined;
+  /** Whether a request to stop the guest waits for the manager's next round. */
+  isStopQueued: boolean;
   /** The node that the guest left when that node entered maintenance. The guest returns there afterwards. */
   maintenanceNode: string | undefined;
   /** The latest task that the HA agent has started since `state` last changed. */
@@ -38,6 +40,7 @@ export function createService(resource: HaResource, state: string, node: string)
     node,
     target: undefined,
     request: undefined,
+    isStopQueued: false,
     maintenanceNode: undefined,
     worker: undefined,
     failedStarts: 0,
