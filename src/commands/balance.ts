@@ -6,7 +6,12 @@ import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import type { LivePlan } from '../migrations/plan/plan-migrations.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { newestHarmTime } from '../migrations/watch/harm-messages.ts';
-import { openHarm, unacceptedGuests, withAcceptance } from '../migrations/watch/watch-record.ts';
+import {
+  openHarm,
+  vmidsToAccept,
+  withAcceptance,
+  withoutStranding,
+} from '../migrations/watch/watch-record.ts';
 import { withConfirmedChange } from '../proxmox/access/identity.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
@@ -141,6 +146,8 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
       if (confirmedChange !== undefined) return await confirmCluster(record, io);
       if (acceptedUntil !== undefined)
         return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
+      // The option may stand in a cron job's line, so it leaves a node that has harmed guests closed for the day.
+      if (retriesNodes) await record.watch.store(withoutStranding);
       return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
     } finally {
       await state.lock.release();
@@ -175,10 +182,12 @@ async function acceptHarm(
   proxmoxTime: number,
   io: CommandIo,
 ): Promise<ExitCode> {
-  const before = unacceptedGuests(watch.lists()).length;
+  const before = vmidsToAccept(watch.lists(), until).length;
   await watch.store((lists) => withAcceptance(lists, until, proxmoxTime));
   const left = openHarm(watch.lists());
-  io.stdout.write(`Accepted ${countOf(before - unacceptedGuests(watch.lists()).length, 'harmed guest')}.\n`);
+  io.stdout.write(
+    `Accepted ${countOf(before - vmidsToAccept(watch.lists(), until).length, 'harmed guest')}.\n`,
+  );
   if (left.length === 0) return 0;
   const vmids = abbreviateList(left.map(({ vmid }) => vmid));
   io.stderr.write(

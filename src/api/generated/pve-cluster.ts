@@ -644,6 +644,10 @@ export interface Incident {
    */
   readonly failedStart?: boolean;
   /**
+   * Whether the credentials could not move that container back. The incident then counts until the node boots, or a user retries it or accepts the harm.
+   */
+  readonly stranded?: boolean;
+  /**
    * Whether a later guest of the other type has run there for ten minutes. The incident then counts only for guests of its own type.
    */
   readonly otherTypePassed?: boolean;

@@ -156,13 +156,20 @@ function describeHarmedGuest(guest: HarmedGuest): string {
     (!hasFailedToStart(guest) || nodeWentDown) && doubt,
     follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
     describeRetreat(guest) ?? (command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`),
+    describeStranding(guest),
   ]).join(' ');
+}
+
+/** Says how long the target of a container that we may not move back stays closed. Undefined for any other guest. */
+function describeStranding({ retreat, target }: HarmedGuest): string | undefined {
+  if (retreat !== 'Forbidden') return undefined;
+  return `${target} receives no guests until it is rebooted or retried, or until a day after you accept the harm.`;
 }
 
 /** Announces a guest that has just been listed. A wait may last longer than its target is closed, and so leaves that out. */
 export function describeNewlyHarmed(guest: HarmedGuest): string {
-  const closure = harmStateOf(guest) === 'RunsElsewhere' && 'That node receives no guests for up to a day.';
-  return present([describeHarmedGuest(guest), closure]).join(' ');
+  const closure = describeStranding(guest) ?? 'That node receives no guests for up to a day.';
+  return present([describeHarmedGuest(guest), harmStateOf(guest) === 'RunsElsewhere' && closure]).join(' ');
 }
 
 /** Says how a container that is stopped on its target gets back to its source. Undefined if it has no such way. */

@@ -7,7 +7,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { FAILURE_RETENTION_MS, isFailingRepeatedly } from '../record/failing-targets.ts';
-import { hasExpired, openHarm, WATCH_MS, type WatchRecord } from './watch-record.ts';
+import { hasExpired, openHarm, WATCH_MS, type WatchRecord, withoutStranding } from './watch-record.ts';
 import { causeOf, harmStateOf, suspectedNode } from './watch-state.ts';
 
 /**
@@ -75,14 +75,14 @@ export function countsAgainst(incident: Incident, type: GuestType): boolean {
   return incident.type === type || !incident.otherTypePassed;
 }
 
-/** Returns the incidents that still count. */
+/** Returns the incidents of the last day. */
 export function liveIncidents({ incidents = [] }: WatchRecord, now: number): readonly Incident[] {
   return incidents.filter(({ time }) => isTimeWithinSpan(time, FAILURE_RETENTION_MS, now));
 }
 
 /**
  * Returns the starts that nodes have failed within a day, unless the node has booted or run that guest since, or a user
- * has retried it.
+ * has retried it. A start that has stranded its container counts for as long as the node is known not to have booted.
  *
  * @param bootTimeOf Returns undefined for a node whose last boot is unknown.
  */
@@ -92,10 +92,14 @@ export function unrepairedStarts(
   bootTimeOf: (node: string) => number | undefined,
 ): readonly Incident[] {
   // A start after a reboot leaves no incident, so only the guest's entry shows it.
-  const listedStarts = liveHarm(record, now)
-    .filter((guest) => harmStateOf(guest) === 'RunsElsewhere')
+  const listedStarts = (record.harmedGuests ?? [])
+    .filter((guest) => harmStateOf(guest) === 'RunsElsewhere' && !hasExpired(guest, now))
     .map(({ target, vmid, type, harmTime }) => ({ node: target, vmid, type, time: harmTime }));
-  const starts = [...liveIncidents(record, now).filter(({ failedStart }) => failedStart), ...listedStarts];
+  const incidents = (record.incidents ?? []).filter(({ node, time, failedStart, stranded }) => {
+    const outlastsDay = stranded && bootTimeOf(node) !== undefined;
+    return failedStart && (outlastsDay || isTimeWithinSpan(time, FAILURE_RETENTION_MS, now));
+  });
+  const starts = [...incidents, ...listedStarts];
   return starts.filter(({ node, time }) => Date.parse(time) >= (bootTimeOf(node) ?? 0));
 }
 
@@ -105,17 +109,29 @@ function unrepairedStartsOn(node: BootedNode, record: WatchRecord, now: number):
   return unrepairedStarts(record, now, () => bootTime).filter((each) => each.node === node.name);
 }
 
-/** Returns the harmed guests that still count against their nodes. */
-function liveHarm({ harmedGuests = [] }: WatchRecord, now: number): readonly HarmedGuest[] {
-  return harmedGuests.filter((guest) => !hasExpired(guest, now));
+/** Whether a harmed guest no longer counts against its target, because a day has passed or that node has booted. */
+export function isForgiven(guest: HarmedGuest, target: BootedNode | undefined, now: number): boolean {
+  const hasBooted = target !== undefined && hasBootedSince(target, Date.parse(guest.harmTime), now);
+  return hasBooted || hasExpired(guest, now);
 }
 
 /** Adds an incident. A guest counts once for each node, because one that keeps failing says nothing about the node. */
 export function withIncident(record: WatchRecord, incident: Incident): WatchRecord {
-  const otherIncidents = liveIncidents(record, Date.parse(incident.time)).filter(
-    ({ node, vmid }) => node !== incident.node || vmid !== incident.vmid,
-  );
+  const now = Date.parse(incident.time);
+  const otherIncidents = (record.incidents ?? [])
+    .filter(({ stranded, time }) => stranded || isTimeWithinSpan(time, FAILURE_RETENTION_MS, now))
+    .filter(({ node, vmid }) => node !== incident.node || vmid !== incident.vmid);
   return { ...record, incidents: [...otherIncidents, incident].slice(-CLUSTER_LIMITS.incidents) };
+}
+
+/** Notes whether a container that its target has failed to start is stranded there, because we may not start guests. */
+export function withStranding(record: WatchRecord, guest: WatchedGuest, isStranded: boolean): WatchRecord {
+  const incidents = record.incidents?.map((incident) => {
+    if (incident.vmid !== guest.vmid || incident.node !== guest.target) return incident;
+    const { stranded: _, ...rest } = incident;
+    return isStranded && incident.failedStart ? { ...rest, stranded: true } : rest;
+  });
+  return incidents ? { ...record, incidents } : record;
 }
 
 /** Notes that a guest runs on its node, which therefore accepts guests again if it had failed to start this one. */
@@ -124,7 +140,7 @@ export function withRepairedStart(
   { vmid, node }: Pick<WatchedGuest, 'vmid' | 'node'>,
 ): WatchRecord {
   const incidents = record.incidents?.map((incident) => {
-    const { failedStart: _, ...rest } = incident;
+    const { failedStart: _, stranded: __, ...rest } = incident;
     return incident.vmid === vmid && incident.node === node ? rest : incident;
   });
   return incidents ? { ...record, incidents } : record;
@@ -136,23 +152,29 @@ export function withoutProof(record: WatchRecord, node: string): WatchRecord {
 
 /** Lets the nodes that have harmed guests accept guests again. Each keeps its last incident, so that its next guest goes alone. */
 export function withRetriedNodes(record: WatchRecord): WatchRecord {
-  const byNode = new Map(
-    (record.incidents ?? []).map(({ nodeWentDown: _, failedStart: __, ...rest }) => [rest.node, rest]),
-  );
+  const { incidents = [] } = withoutStranding(record);
+  const byNode = new Map(incidents.map(({ nodeWentDown: _, failedStart: __, ...rest }) => [rest.node, rest]));
   return { ...record, harmedGuests: openHarm(record), incidents: [...byNode.values()] };
 }
 
 /**
  * Returns the inventory in which a node that is known to harm guests receives none.
  *
- * @param retryPhrase Names the command that retries such a node. `cslb balance` has none.
+ * @param retryPhrase Names the command that retries such a node. `cslb balance` has none, because its retry only ends
+ * the part of a wait that outlasts the day.
  */
 export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retryPhrase?: string): Inventory {
+  const now = inventory.proxmoxTime;
   const cluster = withNoGuestsReason(inventory.cluster, 'Harm', (node) => {
-    const reason = noGuestsReasonOf(record, node, inventory.proxmoxTime);
+    const reason = noGuestsReasonOf(record, node, now);
     if (!reason) return undefined;
-    const remedies = present([reason.remedy, retryPhrase && `run ${retryPhrase}`]).join(', or ');
-    return `receives no guests for up to a day, because ${reason.cause}; to allow guests again once the cause is fixed, ${remedies}`;
+    const span = unrepairedStartsOn(node, record, now).some(({ stranded }) => stranded)
+      ? ''
+      : ' for up to a day';
+    const isPastDay = noGuestsReasonOf(withoutStranding(record), node, now) === undefined;
+    const retry = retryPhrase ?? (isPastDay && '`cslb balance` once with --retry-nodes');
+    const remedies = present([reason.remedy, retry && `run ${retry}`]).join(', or ');
+    return `receives no guests${span}, because ${reason.cause}; to allow guests again once the cause is fixed, ${remedies}`;
   });
   return { ...inventory, cluster };
 }
@@ -186,8 +208,8 @@ function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): N
     const noun = failedStart.type === 'lxc' ? 'container' : 'VM';
     return { cause: `${noun} ${failedStart.vmid} did not start there`, remedy };
   }
-  const guest = liveHarm(record, now).find(
-    (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
+  const guest = record.harmedGuests?.find(
+    (each) => suspectedNode(each) === node.name && !isForgiven(each, node, now),
   );
   if (!guest) return undefined;
   // Proxmox records no task for the stop of a stopped container.

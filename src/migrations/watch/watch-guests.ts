@@ -1,9 +1,9 @@
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds, isLocalOrForbidden } from '../../lib/local-error.ts';
 import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { sendOnce } from '../send-once.ts';
@@ -18,7 +18,7 @@ import {
   suspicionAfter,
 } from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
-import { unrepairedStarts } from './node-trust.ts';
+import { isForgiven } from './node-trust.ts';
 import { withRetreat } from './retreats.ts';
 import {
   isHarmed,
@@ -125,21 +125,19 @@ async function tryLook(lookContext: LookContext, context: WatchContext, guest: L
 }
 
 /**
- * Whether a start that failed under balancing no longer counts against its target, which ends the guest's entry. After
+ * Whether a start that failed under balancing is a day old or its target has booted, which ends the guest's entry. After
  * a maintenance's failed start, the entry stays, so that neither that maintenance nor the next night's goes on by itself.
  */
 async function readIsFailedStartOver(
   { readInventory }: LookContext,
-  { lists, isFromBalancing }: WatchContext,
+  { isFromBalancing }: WatchContext,
   guest: ListedGuest,
 ): Promise<boolean> {
   if (!isHarmed(guest) || harmStateOf(guest) !== 'RunsElsewhere' || !isFromBalancing(guest)) return false;
   const { cluster, quorate, proxmoxTime } = await readInventory();
-  // Without quorum, the uptime of another node is stale, so that its boot seems later than it was.
-  const target = cluster.nodes.find(({ name }) => quorate && name === guest.target);
-  const bootTime = target && listedBootTime(target.uptimeSeconds, proxmoxTime);
-  const starts = unrepairedStarts(lists(), proxmoxTime, () => bootTime);
-  return !starts.some(({ node, vmid }) => node === guest.target && vmid === guest.vmid);
+  // A stale uptime makes a boot seem later than it was. Only an online node has confirmed its uptime itself.
+  const target = onlineNodes(cluster).find(({ name }) => quorate && name === guest.target);
+  return isForgiven(guest, target, proxmoxTime);
 }
 
 async function storeLooks(

@@ -1,5 +1,11 @@
-import type { HarmedGuest, PveClusterStatus, WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import type {
+  HarmedGuest,
+  Incident,
+  PveClusterStatus,
+  WatchedGuest,
+} from '../../api/generated/pve-cluster.ts';
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
+import { unique } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -152,7 +158,27 @@ export function withAcceptance(record: WatchRecord, cutoffTime: number, now: num
   const possiblyHarmedGuests = (record.possiblyHarmedGuests ?? []).filter(
     (each) => !isAcceptedBy(each, cutoffTime),
   );
-  return { ...record, harmedGuests, possiblyHarmedGuests };
+  return withoutStranding({ ...record, harmedGuests, possiblyHarmedGuests }, cutoffTime);
+}
+
+/** Returns the guests that an acceptance until this time concerns. A stranded container's incident may outlive its entry. */
+export function vmidsToAccept(record: WatchRecord, cutoffTime: number): readonly number[] {
+  const guests = unacceptedGuests(record).filter((guest) => isAcceptedBy(guest, cutoffTime));
+  const incidents = (record.incidents ?? []).filter((incident) => hasStrandedBy(incident, cutoffTime));
+  return unique([...guests, ...incidents].map(({ vmid }) => vmid));
+}
+
+/** Lets the incidents of the containers that were stranded until a time expire like any other. */
+export function withoutStranding(record: WatchRecord, cutoffTime = Number.POSITIVE_INFINITY): WatchRecord {
+  const incidents = record.incidents?.map((incident) => {
+    const { stranded: _, ...rest } = incident;
+    return hasStrandedBy(incident, cutoffTime) ? rest : incident;
+  });
+  return incidents ? { ...record, incidents } : record;
+}
+
+function hasStrandedBy({ stranded, time }: Incident, cutoffTime: number): boolean {
+  return stranded === true && Date.parse(time) <= cutoffTime;
 }
 
 export function isAcceptedBy({ harmTime }: HarmedGuest, cutoffTime: number): boolean {

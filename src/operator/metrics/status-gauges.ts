@@ -187,7 +187,7 @@ export const clusterGauges = (
     read: (status) => guestsStillDown(status).length || undefined,
   },
   pve_cslb_cluster_node_failed_start: {
-    help: 'Set to 1 for a node that has failed to start a guest within a day, and has not rebooted, run that guest or been retried since.',
+    help: 'Set to 1 for a node that has failed to start a guest, and has not rebooted, run that guest or been retried since. It ends after a day, unless the token could not move a container back.',
     labels: ['node'],
     read(status, clock, key) {
       const starts = unrepairedStarts(status, clock.now(), (node) => bootTimeOf?.(key, node));

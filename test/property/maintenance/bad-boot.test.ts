@@ -3,7 +3,13 @@ import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { badBootSites, homeRules } from '../../support/maintenance/bad-boot-site.ts';
-import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import {
+  BALANCING_PRIVILEGES,
+  container,
+  HA,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
 import { taggedSeeds } from '../../support/properties/searches.ts';
 
 const KEPT_SEEDS = { extended: [1, 2, 3, 4, 5, 6, 7, 8, 9] };
@@ -59,6 +65,8 @@ function drawLab(seed: number) {
     /** When the operator restarts, after the boot. */
     restartMinutes: 10 * random(),
     localDisks: oneOf(true, false),
+    /** Whether a policy's token has VM.PowerMgmt. That of a plain `cslb init` does not. */
+    mayStartGuests: oneOf(true, false),
   };
 }
 
@@ -118,15 +126,18 @@ describe('a policy in a drawn lab, in which one container fails to start once', 
   this.timeout(300_000);
   const open = badBootSites();
 
-  for (const [seed, tag] of taggedSeeds({ extended: [1, 2, 3] }, DRAWN_SEEDS.slice(0, 15)))
-    it(`relieves another node within an hour after every guest runs again (seed ${seed})${tag}`, async () => {
-      const lab = drawLab(seed);
+  for (const [seed, tag] of taggedSeeds({ extended: [1, 2, 3] }, DRAWN_SEEDS.slice(0, 15))) {
+    const lab = drawLab(seed);
+    const token = `${lab.mayStartGuests ? 'with' : 'without'} VM.PowerMgmt`;
+    it(`relieves another node within an hour after every guest runs again, ${token} (seed ${seed})${tag}`, async () => {
       const busy = { cpus: 4, demand: { cpu: 0.1, memory: '6Gi' }, ...(seed % 3 === 0 && HA) };
       const crowd = [150, 151, 152, 153, 154, 155].map((vmid) => container(vmid, 'pve1', 8, busy));
       const workersOn = (at: number) =>
         [0, 1, 2, 3].map((id) => vm(100 * at + 60 + id, `pve${at}`, 1, { cpus: 4 }));
       const workers = [...workersOn(2), ...workersOn(3)];
-      const site = await open([...lab.guests, ...crowd, ...workers], lab.changes);
+      const privileges = [...BALANCING_PRIVILEGES, ...(lab.mayStartGuests ? ['VM.PowerMgmt'] : [])];
+      const { users = [] } = ordinaryCluster([], {}, privileges);
+      const site = await open([...lab.guests, ...crowd, ...workers], { ...lab.changes, users });
       const containers = [...lab.guests, ...crowd].filter(({ type }) => type === 'lxc');
       for (const { vmid } of containers)
         for (const node of ['pve2', 'pve3']) site.control.failStarts(node, { vmid });
@@ -139,10 +150,18 @@ describe('a policy in a drawn lab, in which one container fails to start once', 
       });
       await site.until(() => containers.some(({ vmid }) => site.failedStarts(vmid) > 0));
       const { vmid = 0 } = containers.find((each) => site.failedStarts(each.vmid) > 0) ?? {};
-      const { target } = site.migrations.find((move) => move.vmid === vmid) ?? {};
+      const { source: home = '', target = '' } = site.migrations.find((move) => move.vmid === vmid) ?? {};
       for (const node of ['pve2', 'pve3']) site.control.allowStarts(node);
       await site.pass(lab.restartMinutes);
       site.restart();
+      const isStranded = !lab.mayStartGuests && !containers.some((each) => each.vmid === vmid && each.ha);
+      if (isStranded) {
+        await site.until(() => site.ready()?.includes(`pct migrate ${vmid} ${home}`) === true);
+        site.control.bulkMigrate(target, [vmid], home);
+        await site.until(() => site.nodeOf(vmid) === home);
+        await site.pass(1);
+        site.control.actAsUser(vmid, 'start');
+      }
       await site.until(() => site.down().length === 0);
 
       const count = site.migrations.length;
@@ -154,5 +173,12 @@ describe('a policy in a drawn lab, in which one container fails to start once', 
       expect(site.failedStarts(vmid)).to.equal(1);
       // HA starts a container a second time, which works, so only the other targets count as broken.
       if (site.nodeOf(vmid) !== target) expect(relief?.target).to.equal('pve1');
+      if (!isStranded) return;
+
+      await site.passWithoutOperator(24 * 60);
+      await site.pass(30);
+      expect(site.migrations.slice(count).map((move) => move.target)).not.to.include(target);
+      expect(site.ready()).to.contain(`${target} receives no guests, because`);
     });
+  }
 });

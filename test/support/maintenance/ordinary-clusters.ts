@@ -4,8 +4,10 @@ import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 
 /** Small clusters that are set up like those that people have published. */
 
+/** The privileges of the token that a plain `cslb init` creates. */
+export const BALANCING_PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'];
 export const MAINTENANCE_PRIVILEGES = [
-  ...['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'],
+  ...BALANCING_PRIVILEGES,
   ...['Sys.PowerMgmt', 'Pool.Allocate', 'VM.PowerMgmt'],
 ];
 

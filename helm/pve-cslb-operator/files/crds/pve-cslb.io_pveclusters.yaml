@@ -892,6 +892,11 @@ spec:
                       failedStart:
                         description: Whether the guest is a container that did not start there, and has not run there since.
                         type: boolean
+                      stranded:
+                        description: >-
+                          Whether the credentials could not move that container back. The incident then
+                          counts until the node boots, or a user retries it or accepts the harm.
+                        type: boolean
                       otherTypePassed:
                         description: >-
                           Whether a later guest of the other type has run there for ten minutes. The

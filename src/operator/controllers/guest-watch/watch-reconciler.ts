@@ -14,7 +14,12 @@ import {
   type WatchContext,
   watchGuests,
 } from '../../../migrations/watch/watch-guests.ts';
-import { isAcceptedBy, unacceptedGuests, withAcceptance } from '../../../migrations/watch/watch-record.ts';
+import {
+  isAcceptedBy,
+  unacceptedGuests,
+  vmidsToAccept,
+  withAcceptance,
+} from '../../../migrations/watch/watch-record.ts';
 import { isMigratingAgain } from '../../../migrations/watch/watched-migrations.ts';
 import { isIdentityOf } from '../../../proxmox/access/identity.ts';
 import { clusterKeyOf, type StoredCluster } from '../../../resources/kinds.ts';
@@ -85,8 +90,8 @@ async function acceptIfRequested(
   { events }: Services,
 ): Promise<void> {
   const until = Date.parse(cluster.metadata.annotations?.[ACCEPT_HARM] ?? '');
+  if (vmidsToAccept(context.lists(), until).length === 0) return;
   const guests = unacceptedGuests(context.lists()).filter((guest) => isAcceptedBy(guest, until));
-  if (guests.length === 0) return;
   const now = await context.proxmox.readTime(context.signal);
   await context.store((record) => withAcceptance(record, until, now));
   // A time in the future accepts nothing.

@@ -1,11 +1,18 @@
 import { expect } from 'chai';
 import { afterLook, type JudgedLook, retreatStep } from '../../../../src/migrations/watch/judge-look.ts';
 import {
+  unrepairedStarts,
   withHarmfulNodes,
+  withIncident,
   withRepairedStart,
   withRetriedNodes,
 } from '../../../../src/migrations/watch/node-trust.ts';
-import type { ListedGuest, WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
+import {
+  type ListedGuest,
+  vmidsToAccept,
+  type WatchRecord,
+  withAcceptance,
+} from '../../../../src/migrations/watch/watch-record.ts';
 import { suspectedNode } from '../../../../src/migrations/watch/watch-state.ts';
 import {
   harmed,
@@ -120,6 +127,12 @@ describe('the stage of a retreat after a look', () => {
     ],
     ['a user has moved the container', inStage('Due'), found(90, { kind: 'Moved', node: 'pve3' }), 'Ended'],
     [
+      'a user has moved a container that we may not start',
+      inStage('Forbidden'),
+      found(90, { kind: 'Moved', node: 'pve3' }),
+      'Forbidden',
+    ],
+    [
       'the start has just been requested',
       backIn('Starting'),
       lookAt(105, STOPPED, { suspectFor: 5 }),
@@ -190,5 +203,70 @@ describe('a node that has failed to start a container', () => {
     });
     expect(record.harmedGuests?.map(({ vmid }) => vmid)).to.deep.equal([102]);
     expect(reasonOf(record)).to.equal(undefined);
+  });
+});
+
+describe('a node that has stranded a container, because the token may not start it', () => {
+  const WEEK = 604_800;
+  const FAILURE = incident({ vmid: 101, type: 'lxc', failedStart: true, time: timeAt(60) });
+  const STRANDED = { ...FAILURE, stranded: true };
+  const RECORD = { incidents: [STRANDED] };
+  const reasonAt = (seconds: number, record: WatchRecord, uptime = 2 * WEEK) =>
+    withHarmfulNodes(inventoryAt(seconds, { pve2: uptime }), record).cluster.nodes[0]?.noGuestsReason;
+
+  const OTHERS = [
+    { ...FAILURE, vmid: 102 },
+    { ...FAILURE, node: 'pve3' },
+  ];
+  const RETRIED = incident({ vmid: 101, type: 'lxc' });
+  for (const [result, situation, before, retreat, after] of [
+    ['is marked', 'the privilege is missing', FAILURE, 'Forbidden', STRANDED],
+    ['is not marked', 'the way back is only blocked', FAILURE, 'Blocked', FAILURE],
+    ['stays marked', 'the privileges cannot be read', STRANDED, 'Blocked', STRANDED],
+    ['loses its mark', 'the privilege has been granted', STRANDED, 'Due', FAILURE],
+    ['is not marked again', 'a user has retried it', RETRIED, 'Forbidden', RETRIED],
+  ] as const)
+    it(`${result} if ${situation}`, () => {
+      const guest = inStage('Forbidden');
+      const record = { harmedGuests: [guest], incidents: [...OTHERS, before] };
+      const { incidents } = afterLook(record, guest, { ...DOWN, retreatCheck: { retreat } });
+      expect(incidents).to.deep.equal([...OTHERS, after]);
+    });
+
+  it('accepts no guests a week later, even after an incident on another node', () => {
+    const later = incident({ node: 'pve3', time: timeAt(WEEK) });
+    const record = withIncident({ incidents: [STRANDED, incident()] }, later);
+    expect(record.incidents).to.deep.equal([STRANDED, later]);
+    expect(reasonAt(WEEK, record)).to.contain(
+      'receives no guests, because container 101 did not start there',
+    );
+    expect(reasonAt(WEEK, { incidents: [FAILURE] })).to.equal(undefined);
+  });
+
+  it('is told to use --retry-nodes only once that opens the node', () => {
+    expect(reasonAt(3_600, RECORD)).to.match(/reboot the node$/);
+    expect(reasonAt(WEEK, RECORD)).to.match(
+      /reboot the node, or run `cslb balance` once with --retry-nodes$/,
+    );
+  });
+
+  it('accepts guests after a boot, a retry, an acceptance, or a start of that container there', () => {
+    expect(reasonAt(WEEK, RECORD, 600)).to.equal(undefined);
+    for (const record of [
+      withRetriedNodes(RECORD),
+      withAcceptance(RECORD, msAt(60), msAt(WEEK)),
+      withRepairedStart(RECORD, { vmid: 101, node: 'pve2' }),
+    ])
+      expect([reasonAt(WEEK, record), vmidsToAccept(record, msAt(WEEK))]).to.deep.equal([undefined, []]);
+  });
+
+  it('is not opened by the acceptance of earlier harm', () => {
+    expect([59, 60].map((seconds) => vmidsToAccept(RECORD, msAt(seconds)))).to.deep.equal([[], [101]]);
+    expect(withAcceptance(RECORD, msAt(59), msAt(WEEK)).incidents).to.deep.equal([STRANDED]);
+  });
+
+  it('raises no alert after a day while its last boot is unknown, because it may have been repaired', () => {
+    const startsAt = (seconds: number) => unrepairedStarts(RECORD, msAt(seconds), () => undefined);
+    expect([startsAt(3_600), startsAt(WEEK)]).to.deep.equal([[STRANDED], []]);
   });
 });

@@ -7,6 +7,7 @@ import {
   watchGuests,
 } from '../../../../src/migrations/watch/watch-guests.ts';
 import type { ListedGuest, WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
+import { unreadNode } from '../../../../src/proxmox/inventory/node-availability.ts';
 import { guest, node } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext, readingAt, UNREACHABLE } from '../../../support/policies/look-context.ts';
 import {
@@ -123,6 +124,10 @@ describe('the entry of a container that did not start on pve2, and runs on pve1'
   for (const [situation, answers] of [
     ['the inventory lacks pve2', { nodes: REBOOTED.slice(0, 1) }],
     ['a node without quorum says that pve2 has rebooted', { nodes: REBOOTED, quorate: false }],
+    [
+      'only stale statistics say that pve2 has rebooted',
+      { nodes: [upFor('pve1', 10_000), unreadNode('pve2', 10, 'its statistics are stale by 290 s')] },
+    ],
   ] as const)
     it(`is kept for a day if ${situation}`, async () => {
       async function entriesAt(seconds: number) {

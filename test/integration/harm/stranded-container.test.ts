@@ -1,0 +1,149 @@
+// @extended: It lets days pass on the simulator.
+
+import { expect } from 'chai';
+import type { Simulator } from '../../../simulator/simulator.ts';
+import { RETRY_NODES } from '../../../src/api/resource.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
+import {
+  BALANCING_PRIVILEGES,
+  container,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
+import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
+
+const RESTART = { migration: { containers: 'Restart' } };
+const DAY_MINUTES = 24 * 60;
+/** pve3 is full, so that only pve2 could take one of pve1's containers. */
+const GUESTS = [
+  ...[101, 102, 103, 104].map((vmid) => container(vmid, 'pve1', 12, { demand: { cpu: 1, memory: '11Gi' } })),
+  vm(301, 'pve3', 48, { demand: { cpu: 2, memory: '44Gi' }, ...ON_ZFS }),
+];
+const SCENARIO = ordinaryCluster(GUESTS, {}, BALANCING_PRIVILEGES);
+const CLOSURE = 'pve2 receives no guests until it is rebooted or retried';
+
+describe('a policy whose token cannot bring back a container that pve2 does not start', () => {
+  const open = badBootSites();
+
+  async function strand() {
+    const site = await open(GUESTS, { users: SCENARIO.users ?? [] });
+    site.control.failStarts('pve2');
+    site.operate(RESTART);
+    await site.until(() => site.harmed().length > 0);
+    await site.pass(1);
+    const [vmid = 0] = site.down();
+    return {
+      ...site,
+      vmid,
+      arrivals: () => site.migrations.filter(({ target }) => target === 'pve2').length,
+      async moveBack() {
+        site.control.bulkMigrate('pve2', [vmid], 'pve1');
+        await site.pass(1);
+        site.control.actAsUser(vmid, 'start');
+        await site.pass(6);
+      },
+      async passADay() {
+        await site.passWithoutOperator(DAY_MINUTES);
+        await site.pass(15);
+      },
+    };
+  }
+  type Site = Awaited<ReturnType<typeof strand>>;
+
+  for (const [event, reopen] of [
+    ['its reboot', (site: Site) => site.control.reboot('pve2')],
+    ['a retry', (site: Site) => site.annotate({ [RETRY_NODES]: 'once' })],
+    ['an acceptance', (site: Site) => site.accept()],
+  ] as const)
+    it(`sends pve2 no further container after a day, until ${event}`, async () => {
+      const site = await strand();
+      expect(site.ready()).to.contain(`\`pct migrate ${site.vmid} pve1\``).and.contain(CLOSURE);
+      await site.moveBack();
+      expect(site.warnings('GuestHarmed').at(-1)).to.contain('It is now on pve1').and.contain(CLOSURE);
+      await site.passADay();
+      expect([site.arrivals(), site.down()]).to.deep.equal([1, []]);
+      expect(site.ready()).to.contain(
+        `pve2 receives no guests, because container ${site.vmid} did not start`,
+      );
+      site.control.allowStarts('pve2');
+      reopen(site);
+      await site.until(() => site.arrivals() > 1);
+    });
+
+  it('still says that pve2 stays closed if the owner comes hours later', async () => {
+    const site = await strand();
+    await site.passWithoutOperator(8 * 60);
+    await site.pass(2);
+    expect(site.ready()).to.contain(`\`pct migrate ${site.vmid} pve1\``).and.contain(CLOSURE);
+  });
+
+  it('keeps pve2 closed although the owner shuts the container down for a while, which ends its entry', async () => {
+    const site = await strand();
+    await site.moveBack();
+    site.control.actAsUser(site.vmid, 'shutdown');
+    await site.pass(6);
+    expect(site.harmed()).to.deep.equal([]);
+    site.control.actAsUser(site.vmid, 'start');
+    await site.passADay();
+    expect([site.arrivals(), site.down()]).to.deep.equal([1, []]);
+  });
+
+  it("lets a drain of the container's node begin after a day", async () => {
+    const site = await strand();
+    await site.moveBack();
+    await site.passADay();
+    site.addMaintenance({ action: 'Drain', nodes: ['pve1'], ...RESTART });
+    await site.pass(5);
+    expect(site.condition('Ready')?.message)
+      .to.contain('pve2 receives no guests, because')
+      .and.not.contain('this maintenance waits');
+    expect(site.arrivals()).to.equal(1);
+  });
+});
+
+describe('cslb balance with a token that cannot bring back a container that pve2 does not start', function () {
+  this.timeout(120_000);
+  const labs = liveLabs();
+  let simulator: Simulator | undefined;
+  afterEach(() => simulator?.stop());
+
+  for (const way of ['--retry-nodes', '--accept-harm'])
+    it(`sends pve2 no further container after a day, until a run with ${way}`, async () => {
+      const clock = createVirtualClock();
+      simulator = await startDirectSimulator({ scenario: SCENARIO, clock });
+      const { control, cluster } = simulator;
+      const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) => clock.advance(milliseconds));
+      const balance = (flags = '') => cslb(`balance --containers Restart ${flags}`.trim());
+      const guestsOnTarget = () => cluster.guests().filter(({ node }) => node === 'pve2');
+      await clock.advance(1_200_000);
+      control.failStarts('pve2');
+      const stalled = await balance();
+      expect(stalled.text).to.contain(CLOSURE);
+      const { vmid = 0 } = guestsOnTarget()[0] ?? {};
+      control.bulkMigrate('pve2', [vmid], 'pve1');
+      await clock.advance(60_000);
+      control.actAsUser(vmid, 'start');
+      await clock.advance(2 * 3_600_000);
+      await balance();
+      expect((await balance()).text)
+        .to.contain('pve2 receives no guests, because')
+        .and.not.contain('--retry-nodes');
+
+      await clock.advance((DAY_MINUTES + 15) * 60_000);
+      const { code, text } = await balance();
+      expect([code, guestsOnTarget()], text).to.deep.equal([0, []]);
+      expect(text).to.contain('reboot the node, or run `cslb balance` once with --retry-nodes');
+
+      control.allowStarts('pve2');
+      if (way === '--accept-harm') {
+        const [flags] = /--accept-harm [^`]+/.exec(stalled.text) ?? [];
+        expect((await balance(flags)).text).to.contain('Accepted 1 harmed guest.');
+      }
+      await balance(way === '--retry-nodes' ? way : '');
+      expect(guestsOnTarget()).not.to.deep.equal([]);
+    });
+});
