@@ -13,6 +13,8 @@ export interface ErrorOutcome {
   readonly event: boolean;
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly message: string;
+  /** Set for a programming error, which may never clear. */
+  readonly isBug?: true;
 }
 
 /**
@@ -84,16 +86,23 @@ const WAYS_OUT: Readonly<Record<(typeof REASONS)[ErrorCode], WayOut | 'InError'>
 /** Returns the outcome with the message that a policy or a maintenance shows while the error lasts. */
 export function withWayOut(outcome: ReturnType<typeof outcomeOfError>): ErrorOutcome {
   const wayOut = WAYS_OUT[outcome.reason];
-  if (wayOut === 'InError') return outcome;
+  if (wayOut === 'InError' || outcome.isBug) return outcome;
   return { ...outcome, message: describeWait({ cause: asSentence(outcome.message), ...wayOut }) };
 }
 
 export function outcomeOfError(error: unknown): ErrorOutcome & { readonly reason: keyof typeof WAYS_OUT } {
-  const message = messageOf(error);
   if (!isOperatorError(error)) {
-    return { reason: 'ProgressingWithRetry', stalled: false, event: false, level: 'error', message };
+    const message = `The operator has hit a bug. Please report it, with the stack trace from the operator's log. The error is: ${messageOf(error)}`;
+    return {
+      reason: 'ProgressingWithRetry',
+      stalled: false,
+      event: false,
+      level: 'error',
+      message,
+      isBug: true,
+    };
   }
-  const { code, action } = error;
+  const { code, action, message } = error;
   return {
     reason: REASONS[code],
     stalled: action === 'Stall' || action === 'User',

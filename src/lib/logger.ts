@@ -24,3 +24,17 @@ export const silentLogger: Logger = {
 export function logIfUnexpected(logger: Logger, error: unknown): void {
   if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
 }
+
+/** Returns a logger that also calls `onBug` for each error that is logged with its stack, as only a bug is. */
+export function withBugListener(logger: Logger, onBug: () => void): Logger {
+  return {
+    debug: (fields, message) => logger.debug(fields, message),
+    info: (fields, message) => logger.info(fields, message),
+    warn: (fields, message) => logger.warn(fields, message),
+    error(fields, message) {
+      if ('err' in fields) onBug();
+      logger.error(fields, message);
+    },
+    child: (bindings) => withBugListener(logger.child(bindings), onBug),
+  };
+}

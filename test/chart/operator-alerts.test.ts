@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { findCondition } from '../../src/api/condition-updates.ts';
 import { DAY_INTERVALS } from '../../src/balancing/model/cpu-history.ts';
 import { formatTime } from '../../src/lib/timestamp.ts';
+import { CONTROLLERS } from '../../src/operator/controllers/shared/services.ts';
 import type { StoredCluster } from '../../src/resources/kinds.ts';
 import { steadyCpuHistory } from '../support/balancing/cpu-histories.ts';
 import { objectOf, renderChart } from '../support/chart/render-chart.ts';
@@ -51,6 +52,11 @@ describe("the operator chart's alerts, evaluated against the operator's metrics"
     );
     return rules.flatMap(({ alert, expr }) => Object.keys(query(expr)).map((labels) => `${alert} ${labels}`));
   }
+
+  it('report a bug in each controller of the operator', () => {
+    const [{ expr = '' } = {}] = rules.filter(({ alert }) => alert === 'PveCslbPanic');
+    expect(/controller=~"([^"]*)"/.exec(expr)?.[1]?.split('|')).to.have.members([...CONTROLLERS]);
+  });
 
   it('report a token in its last two weeks, until it is replaced', async () => {
     const world = worldWithBusyNode();

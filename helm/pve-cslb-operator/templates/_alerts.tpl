@@ -22,7 +22,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     summary: Operators run, but none of them leads.
     description: None of the operators in {{ include "pve-cslb-operator.namespace" . }} has held the Lease {{ include "pve-cslb-operator.leaseName" . }} for 2 minutes. Nothing is balanced.
 - alert: PveCslbPanic
-  expr: sum by (namespace, controller) (increase(controller_runtime_reconcile_panics_total{namespace={{ $namespace }},controller=~"balancepolicy|nodemaintenance|pvecluster"}[1h])) > 0
+  expr: sum by (namespace, controller) (increase(controller_runtime_reconcile_panics_total{namespace={{ $namespace }},controller=~"balancepolicy|guestwatch|kubernetesnodes|nodemaintenance|pvecluster"}[1h])) > 0
   labels:
     severity: warning
   annotations:

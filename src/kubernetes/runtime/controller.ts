@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type Timeout, whenAborted, withTimeout } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
-import type { Logger } from '../../lib/logger.ts';
+import { type Logger, withBugListener } from '../../lib/logger.ts';
 import { parseKey } from '../client/kubernetes-object.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -118,7 +118,12 @@ async function reconcileOnce(
   timeout: Timeout,
 ): Promise<ReconcileResult> {
   const { name, queue, clock, signal: stopSignal, observer } = options;
-  const logger = options.logger.child({ controller: name, object: parseKey(key), reconcileID: randomUUID() });
+  const bindings = { controller: name, object: parseKey(key), reconcileID: randomUUID() };
+  // A bug counts even if the reconciler has caught it, and has stored it in the status or has gone on.
+  let hasBug = false;
+  const logger = withBugListener(options.logger.child(bindings), () => {
+    hasBug = true;
+  });
   const startedAt = clock.monotonic();
   observer?.reconcileStarted({ controller: name, key });
   const { result, timedOut } = await withTimeout(timeout, stopSignal, async (signal) => {
@@ -128,7 +133,8 @@ async function reconcileOnce(
       .catch((error: unknown): ReconcileResult => ({ kind: 'Retry', error }));
     return { result, timedOut: signal.reason === timeout.reason };
   });
-  const failure = failureOf(result, logger, queue.retries(key), stopSignal);
+  const reportedFailure = failureOf(result, logger, queue.retries(key), stopSignal);
+  const failure = hasBug ? 'Unforeseen' : reportedFailure;
   const milliseconds = clock.monotonic() - startedAt;
   if (timedOut) logger.warn({ milliseconds: Math.round(milliseconds) }, 'Reconcile timed out');
   observer?.reconcileEnded({ controller: name, key, result: result.kind, failure, milliseconds, timedOut });

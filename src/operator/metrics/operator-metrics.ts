@@ -2,7 +2,7 @@ import { Registry } from 'prom-client';
 import type { Clock } from '../../lib/clock.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { WORKERS } from '../controllers/shared/manager.ts';
-import { CONTROLLERS, type OperatorObservers } from '../controllers/shared/services.ts';
+import { CONTROLLERS, KIND_CONTROLLERS, type OperatorObservers } from '../controllers/shared/services.ts';
 import { registerKubernetesClientMetrics, registerLeaderMetrics } from './kubernetes-metrics.ts';
 import { registerMigrationMetrics } from './migration-metrics.ts';
 import { registerProcessMetrics } from './process-metrics.ts';
@@ -56,8 +56,8 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
       read: () => options.unsavedCheckpoints?.(),
     },
   });
-  const controllers = registerReconcileMetrics(registry, CONTROLLERS, WORKERS);
-  const queue = registerWorkQueueMetrics(registry, CONTROLLERS, clock);
+  const controllers = registerReconcileMetrics(registry, CONTROLLERS, KIND_CONTROLLERS, WORKERS);
+  const queue = registerWorkQueueMetrics(registry, KIND_CONTROLLERS, clock);
   const leader = registerLeaderMetrics(registry, options.lease);
   const kubernetesClient = registerKubernetesClientMetrics(registry, options.apiServer);
   const detailed = new Registry();

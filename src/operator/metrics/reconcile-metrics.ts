@@ -30,10 +30,15 @@ const FAILURES: Readonly<
   ],
 };
 
-/** Registers the reconcile metrics, named as in controller-runtime. */
+/**
+ * Registers the reconcile metrics, named as in controller-runtime.
+ *
+ * @param timedControllers The controllers that also get a histogram of durations, which takes 43 series each.
+ */
 export function registerReconcileMetrics(
   registry: Registry,
   controllers: readonly string[],
+  timedControllers: readonly string[],
   workers: number,
 ): ControllerObserver {
   const common = { labelNames: ['controller'] as const, registers: [registry] };
@@ -68,15 +73,15 @@ export function registerReconcileMetrics(
     for (const { counter } of failures) counter.inc({ controller }, 0);
     active.set({ controller }, 0);
     maxConcurrent.set({ controller }, workers);
-    duration.zero({ controller });
   }
+  for (const controller of timedControllers) duration.zero({ controller });
 
   return {
     reconcileStarted: ({ controller }) => active.inc({ controller }),
     reconcileEnded(ended) {
       const { controller, milliseconds } = ended;
       active.dec({ controller });
-      duration.observe({ controller }, milliseconds / 1_000);
+      if (timedControllers.includes(controller)) duration.observe({ controller }, milliseconds / 1_000);
       total.inc({ controller, result: resultOf(ended) });
       for (const { counter, counts } of failures) if (counts(ended)) counter.inc({ controller });
     },

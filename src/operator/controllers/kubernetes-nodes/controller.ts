@@ -9,10 +9,7 @@ import { reconcileKubernetesNodes } from './nodes-reconciler.ts';
  */
 export const SWEEP_KEY = '/sweep';
 
-/**
- * Wires the controller that matches Kubernetes nodes with guests. It has no metrics, because its failures
- * appear in the PveCluster's status.
- */
+/** Wires the controller that matches Kubernetes nodes with guests. */
 export function createKubernetesNodesController(services: Services): Controller {
   const queue = services.createQueue();
   services.clusters.directory.onChange(queue.add);

@@ -50,7 +50,7 @@ interface ProbeResult {
   /** Whether a user must fix the credentials, their privileges or the certificates. */
   readonly needsCorrection: boolean;
   readonly nodeEvents?: readonly ObjectEvent[];
-  readonly failure?: { readonly error: unknown };
+  readonly hasFailed?: true;
 }
 
 /** The CRD's limit for `status.nodes.offline`. */
@@ -131,7 +131,7 @@ async function publishResult(
     const updated: PveClusterStatus = {
       ...known,
       // After a failed probe, the last known expiry may be its explanation.
-      ...(result.failure && tokenExpirationTime !== undefined && { tokenExpirationTime }),
+      ...(result.hasFailed && tokenExpirationTime !== undefined && { tokenExpirationTime }),
       observedGeneration: generation,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
       ...(kubernetes && { kubernetes }),
@@ -143,13 +143,13 @@ async function publishResult(
     return statusEquals(updated, previous) ? stored : { ...updated, lastProbeTime: formatTime(clock.now()) };
   });
   for (const event of result.nodeEvents ?? []) events.record(record.object, event);
-  announce(before, record.object, events, logger, result.failure);
+  announce(before, record.object, events, logger);
   const interval = parseDuration(before.spec.probeInterval) ?? 60_000;
   const { lastTransitionTime = '' } = findCondition(record.status.conditions, 'Ready') ?? {};
   const probesSooner = result.needsCorrection && !isLongWait(clock.now() - Date.parse(lastTransitionTime));
   const delayMs = probesSooner ? Math.min(interval, STALLED_PROBE_INTERVAL_MS) : interval;
   const milliseconds = withJitter(delayMs, PROBE_JITTER, random);
-  if (!result.failure) return { kind: 'RequeueAfter', milliseconds };
+  if (!result.hasFailed) return { kind: 'RequeueAfter', milliseconds };
   // Retry with backoff: most failures are brief, and policies are blocked until a probe succeeds.
   return { kind: 'Retry', withinMs: milliseconds, failure: result.needsCorrection ? 'Stalled' : 'Failed' };
 }
@@ -244,7 +244,7 @@ function failedProbeResult(error: unknown, cluster: StoredCluster, now: number):
       ...(error instanceof MissingPrivilegesError && { missingPrivileges: error.missing }),
     },
     needsCorrection: stalled,
-    failure: { error },
+    hasFailed: true,
   };
 }
 
@@ -260,13 +260,7 @@ function skipsVerification({ spec }: StoredCluster): boolean {
 /**
  * Records an Event and logs a line when `Ready` changes its status or reason, or when a risk appears.
  */
-function announce(
-  before: StoredCluster,
-  after: StoredCluster,
-  events: EventRecorder,
-  logger: Logger,
-  failure: ProbeResult['failure'],
-): void {
+function announce(before: StoredCluster, after: StoredCluster, events: EventRecorder, logger: Logger): void {
   const changeOf = (type: 'Ready' | 'Reachable' | 'Authorized') => {
     const previous = findCondition(before.status?.conditions, type);
     const current = findCondition(after.status?.conditions, type);
@@ -289,7 +283,4 @@ function announce(
   events.record(after, { type, reason: isReady ? 'Ready' : reason, action: 'Probe', message });
   if (isReady) logger.info({ reason, detail: message }, 'Cluster is ready');
   else logger.warn({ reason, detail: message }, 'Cluster is not ready');
-  if (failure && !isOperatorError(failure.error)) {
-    logger.error({ err: failure.error }, 'Unexpected error');
-  }
 }

@@ -4,10 +4,11 @@ import {
   runController,
 } from '../../../kubernetes/runtime/controller.ts';
 import { resolvesBeforeAbort } from '../../../lib/abort.ts';
-import { CONTROLLERS, type Services, WORKER_POOL } from './services.ts';
+import { type CONTROLLERS, type Services, WORKER_POOL } from './services.ts';
 
 /** A controller that is wired and ready to run. */
-export interface Controller extends Pick<ControllerOptions, 'name' | 'queue' | 'deadline' | 'reconcile'> {
+export interface Controller extends Pick<ControllerOptions, 'queue' | 'deadline' | 'reconcile'> {
+  readonly name: (typeof CONTROLLERS)[number];
   /** Whether the controller starts only after the BalancePolicy and NodeMaintenance caches have synced. */
   readonly waitsForPeers: boolean;
   /** Runs on a graceful shutdown, after all controllers have stopped and while connections are still open. */
@@ -48,14 +49,13 @@ export async function runControllers(services: Services, controllers: readonly C
 
   async function run(controller: Controller): Promise<void> {
     if (controller.waitsForPeers && !(await resolvesBeforeAbort(peersSynced(), signal))) return;
-    const observer = CONTROLLERS.some((name) => name === controller.name) && observers?.controllers;
     await runController({
       ...controller,
       workers: WORKERS,
       logger,
       clock,
       signal,
-      ...(observer && { observer }),
+      ...(observers && { observer: observers.controllers }),
     });
   }
 

@@ -48,7 +48,7 @@ export function isRequeued(error: unknown): boolean {
 
 /** Runs a reconcile with the initial conditions and error handling that all kinds share. */
 export async function runReconcile(
-  { signal, stopSignal }: ReconcileContext,
+  { signal, stopSignal, logger }: ReconcileContext,
   { status, storeConditions }: Pick<StatusRecord<object, Status>, 'status' | 'storeConditions'>,
   { initialConditions, reconcile, fail }: ReconcileHandlers,
 ): Promise<ReconcileResult> {
@@ -58,7 +58,9 @@ export async function runReconcile(
     return await reconcile(ended.signal);
   } catch (error) {
     if (stopSignal.aborted || isRequeued(error)) throw error;
-    return await fail(signal.aborted ? signal.reason : error);
+    const cause = signal.aborted ? signal.reason : error;
+    logIfUnexpected(logger, cause);
+    return await fail(cause);
   } finally {
     ended.abort(WORK_ENDED);
   }
@@ -123,7 +125,6 @@ export async function storeFailure<S>(
     scratch.announcedFailure = announced;
     announce.failed(withWayOut(failure));
     logger[level]({ reason, detail: message }, logMessage);
-    logIfUnexpected(logger, error);
   }
   if (isLate) return { kind: 'Retry', failure: 'Failed', withinMs: LATE_DEPENDENCY_POLL_MS };
   return {

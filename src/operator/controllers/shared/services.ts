@@ -47,12 +47,13 @@ export interface OperatorOptions
 export interface OperatorObservers {
   readonly controllers: ControllerObserver;
   readonly migrations: MigrationObserver;
-  queue(controller: ControllerName): WorkQueueObserver;
+  queue(controller: KindController): WorkQueueObserver;
 }
 
-/** The names of the controllers that have metrics. */
-export const CONTROLLERS = ['pvecluster', 'balancepolicy', 'nodemaintenance'] as const;
-type ControllerName = (typeof CONTROLLERS)[number];
+/** The controllers of our kinds. Only these have metrics of their queues and durations. */
+export const KIND_CONTROLLERS = ['pvecluster', 'balancepolicy', 'nodemaintenance'] as const;
+export const CONTROLLERS = [...KIND_CONTROLLERS, 'guestwatch', 'kubernetesnodes'] as const;
+type KindController = (typeof KIND_CONTROLLERS)[number];
 
 /**
  * The worker pool of each controller. One namespace may use at most half of the regular workers. If all
@@ -88,7 +89,7 @@ export interface Services
    * @param controller The label of the queue's metrics. Without it, the queue has no metrics.
    * @param objects The queued objects. If given, the queue is also fair between a namespace's clusters.
    */
-  createQueue(controller?: ControllerName, objects?: DependentCache): WorkQueue;
+  createQueue(controller?: KindController, objects?: DependentCache): WorkQueue;
 }
 
 export function createServices(

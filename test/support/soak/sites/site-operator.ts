@@ -6,6 +6,7 @@ import type { Clock } from '../../../../src/lib/clock.ts';
 import { type Logger, silentLogger } from '../../../../src/lib/logger.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { createOperator } from '../../../../src/operator/controllers/operator.ts';
+import type { OperatorOptions } from '../../../../src/operator/controllers/shared/services.ts';
 import { blockingPlanner } from '../../../../src/plan-worker/planner.ts';
 import {
   createLoginBackoff,
@@ -51,6 +52,7 @@ export function startSiteOperator(
   random: () => number,
   planner = blockingPlanner,
   namespaces: readonly string[] = [],
+  changeOptions = (options: OperatorOptions) => options,
 ) {
   const clock = createPausableClock(trueClock);
   const link = createApiLink(trueClock, random);
@@ -66,7 +68,7 @@ export function startSiteOperator(
 
   function start() {
     const [stopping, killed] = [new AbortController(), new AbortController()];
-    const operator = createOperator({
+    const options: OperatorOptions = {
       ...{ clock, random },
       logger: withBusyLoopAlarm(logger, trueClock, () => kill()),
       client: mortal(link.over(api), killed.signal),
@@ -87,7 +89,8 @@ export function startSiteOperator(
       namespaces,
       signal: AbortSignal.any([stopping.signal, killed.signal]),
       graceSignal: killed.signal,
-    });
+    };
+    const operator = createOperator(changeOptions(options));
     operator.run().catch((error: unknown) => {
       if (!killed.signal.aborted) errors.push(`The operator ended with ${inspect(error)}`);
     });
