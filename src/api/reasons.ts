@@ -40,7 +40,7 @@ export const REASONS = {
   Settling: 'The statistics do not reflect the last migrations yet.',
   MigrationsOverdue: 'A migration has exceeded `migration.timeout`, and blocks new ones.',
   ForeignMigrations:
-    "Untracked migrations run with the operator's credentials, for example from another operator or a deleted policy.",
+    "Untracked migrations run with the operator's credentials, for example from another operator.",
   BulkShutdown: "Nothing starts while the datacenter's Bulk Shutdown or Bulk Suspend runs.",
 
   LeadershipUncertain: 'The Lease was not renewed in time. Nothing starts until leadership is confirmed.',

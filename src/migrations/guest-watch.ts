@@ -1,5 +1,5 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
-import type { HarmedGuest, WatchedGuest } from '../api/generated/pve-cluster.ts';
+import type { HarmedGuest, ListedRun, WatchedGuest } from '../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import type { Wait } from '../api/wait.ts';
 import type { GuestMove } from './record/companions.ts';
@@ -16,7 +16,7 @@ export interface GuestWatch {
   /** Returns the wait for the selected guests, or undefined if there are none. By default, they are those that stop all work. */
   harmWait(select?: (lists: WatchRecord) => readonly HarmedGuest[]): Wait | undefined;
   /** The history that a PveCluster keeps beside its lists. A command's state file has none. */
-  readonly history?: HistoryWriter;
+  readonly history?: HistoryWriter & HistoryReader;
 }
 
 /** How the owner of a plan adds to the history of its PveCluster. */
@@ -25,6 +25,14 @@ export interface HistoryWriter {
   listRun(moves: readonly GuestMove[], proxmoxTime: number): Promise<void>;
   /** Adds a migration, and begins to watch its guests in the same write. Retries until that is written. */
   addEnded(entry: HistoryEntry, watchedGuests: readonly WatchedGuest[]): Promise<void>;
+}
+
+/** What the history of its PveCluster tells the owner of a plan about objects that no longer exist. */
+export interface HistoryReader {
+  /** Returns the runs whose policy or maintenance was deleted, and which may still have a migration in flight. */
+  abandonedRuns(): readonly ListedRun[];
+  /** Returns when the recorded migrations ended, in Proxmox time. */
+  endTimes(): readonly number[];
 }
 
 /** What a process remembers between two looks at a guest. Losing it only costs another look. */

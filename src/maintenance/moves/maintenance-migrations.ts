@@ -15,7 +15,12 @@ import { type LivePlan, operatorPlanning, planAroundBackups } from '../../migrat
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
-import { untrackedMigrations, untrackedWait } from '../../migrations/record/in-flight.ts';
+import {
+  abandonedWait,
+  findAbandoned,
+  untrackedMigrations,
+  untrackedWait,
+} from '../../migrations/record/in-flight.ts';
 import { MAINTENANCE_HISTORY_LIMIT, type MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { describeNothingStarted, isBusy, planId, startRun } from '../../migrations/run/run.ts';
@@ -234,7 +239,7 @@ function whyNoneMayStart(
   context: MaintenanceContext,
   { proxmoxTime, runningMigrations, bulkShutdown }: Inventory,
 ): Wait | undefined {
-  const { record, scratch, clock, proxmox, others } = context.migrations;
+  const { record, scratch, clock, proxmox, others, guestWatch } = context.migrations;
   const { terms } = context.host;
   const backoff = whyBackingOff(context, proxmoxTime);
   if (backoff) return backoff;
@@ -244,5 +249,9 @@ function whyNoneMayStart(
     return { reason: 'CooldownsFull', cause, advice: advise(terms.program, 'RetryNow', retryPhrase(terms)) };
   }
   const tasks = untrackedMigrations(others().entries, runningMigrations, proxmox.user, scratch.ended);
-  return tasks.length === 0 ? undefined : untrackedWait(tasks, proxmox.user, 'maintenance');
+  if (tasks.length === 0) return undefined;
+  const abandoned = findAbandoned(tasks, guestWatch.history?.abandonedRuns());
+  return abandoned
+    ? abandonedWait(abandoned, 'maintenance')
+    : untrackedWait(tasks, proxmox.user, 'maintenance');
 }

@@ -4,14 +4,19 @@ import { latestPastTime } from '../record/migration-record.ts';
 
 /**
  * Returns how many milliseconds to wait until the cluster's statistics reflect the most recent migration, or
- * 0 if they already do. The migrations of all BalancePolicies and NodeMaintenances on the cluster count.
+ * 0 if they already do. The migrations of all BalancePolicies and NodeMaintenances on the cluster count,
+ * also of deleted ones.
  *
  * @param readTime When the statistics were read, on the Proxmox clock. Defaults to now.
  */
 export async function readStatisticsDelayMs(context: MigrationContext, readTime?: number): Promise<number> {
   const { record, scratch, proxmox, signal } = context;
   const { history = [] } = record.status;
-  const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().endTimes];
+  const ends = [
+    ...history.map(({ endTime }) => Date.parse(endTime) || 0),
+    ...context.others().endTimes,
+    ...(context.guestWatch.history?.endTimes() ?? []),
+  ];
   // Also use the end time kept in memory, because `status.history` is empty if `historyLimit` is 0.
   if (scratch.lastEnd !== undefined) ends.push(scratch.lastEnd);
   if (ends.length === 0) return 0;

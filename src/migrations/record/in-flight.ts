@@ -1,4 +1,5 @@
 import type { BalancePolicySpec, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { ListedRun } from '../../api/generated/pve-cluster.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { parseBytes } from '../../lib/bytes.ts';
@@ -102,7 +103,36 @@ function countOn(node: string, inFlight: readonly MigratingGuest[]): number {
     .length;
 }
 
-/** Returns the wait for the result of `untrackedMigrations`. */
+/** The migrations that a policy or a maintenance had in flight when it was deleted. */
+export interface AbandonedMigrations {
+  readonly deletedOwner: ListedRun['owner'];
+  readonly vmids: readonly number[];
+}
+
+/** Returns whose the untracked migrations are, if one of the abandoned runs has them all. */
+export function findAbandoned(
+  untracked: readonly RunningMigration[],
+  abandonedRuns: readonly ListedRun[] = [],
+): AbandonedMigrations | undefined {
+  const run = abandonedRuns.find(({ moves }) =>
+    untracked.every((task) => moves.some(({ vmid, source }) => vmid === task.vmid && source === task.node)),
+  );
+  return run && { deletedOwner: run.owner, vmids: untracked.map(({ vmid }) => vmid) };
+}
+
+export function abandonedWait(
+  { deletedOwner, vmids }: AbandonedMigrations,
+  owner: 'policy' | 'maintenance',
+): Wait {
+  const guests = vmids.map((vmid) => `guest ${vmid}`);
+  return {
+    reason: 'ClusterHeld',
+    cause: `${deletedOwner.kind} '${deletedOwner.name}' was deleted during its migration of ${abbreviateList(guests, 3)}.`,
+    until: untilEvent(`This ${owner} waits until Proxmox has finished it.`),
+  };
+}
+
+/** Returns the wait for the result of `untrackedMigrations`, unless those are abandoned. */
 export function untrackedWait(
   untracked: readonly Pick<RunningMigration, 'vmid' | 'upid'>[],
   user: string,

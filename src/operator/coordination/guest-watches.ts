@@ -8,6 +8,7 @@ import type { Logger } from '../../lib/logger.ts';
 import { runOwnerOf, withOwners } from '../../maintenance/status/owner-histories.ts';
 import {
   type GuestWatch,
+  type HistoryReader,
   type HistoryWriter,
   type Sightings,
   sightingIn,
@@ -172,6 +173,16 @@ export function createGuestWatches(options: GuestWatchOptions) {
     };
   }
 
+  function historyReader(key: string, identity: string): HistoryReader {
+    const record = () => recordOf(key, identity).history;
+    const exists = (uid: string) =>
+      owners().some(({ metadata }) => metadata.uid === uid && metadata.deletionTimestamp === undefined);
+    return {
+      abandonedRuns: () => (record().runs ?? []).filter(({ ownerUid }) => !exists(ownerUid)),
+      endTimes: () => (record().history ?? []).map(({ endTime }) => Date.parse(endTime) || 0),
+    };
+  }
+
   /** Returns the keys of the PveClusters that point to the same physical cluster as `key`, including that key. */
   function twinsOf(key: string, physical: ClusterIdentity): readonly string[] {
     const isTwin = (object: StoredCluster) => {
@@ -206,7 +217,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
       return {
         lists: () => combinedRecord(keys.map((each) => recordOf(each, identity).lists)),
         store: (change) => store(key, identity, { lists: change }),
-        history: historyWriter(key, identity, owner),
+        history: { ...historyWriter(key, identity, owner), ...historyReader(key, identity) },
         sightingOf: (guest) =>
           keys.flatMap((each) => sightingIn(scratches.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
         harmWait(select = openHarm) {

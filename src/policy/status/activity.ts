@@ -2,7 +2,7 @@ import { describeWait, type Explanation, untilEvent, untilTime, type Wait } from
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
-import { untrackedWait } from '../../migrations/record/in-flight.ts';
+import { type AbandonedMigrations, abandonedWait, untrackedWait } from '../../migrations/record/in-flight.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { closedWindowWait, untilNextWindow } from '../windows.ts';
@@ -57,7 +57,7 @@ export type Activity =
       };
     }
   | ApprovalRequest
-  | ({ readonly kind: 'ClusterHeld' } & ClusterHolder)
+  | ({ readonly kind: 'ClusterHeld' } & (ClusterHolder | AbandonedMigrations))
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
   | { readonly kind: 'NodeMaintenance'; readonly by: string; readonly node: string }
   | {
@@ -172,6 +172,7 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
       };
     }
     case 'ClusterHeld':
+      if ('deletedOwner' in activity) return abandonedWait(activity, 'policy');
       return {
         cause: `${activity.by} acts on this cluster, so this policy migrates nothing.`,
         ...(activity.hasPrecedence

@@ -91,7 +91,8 @@ export function createPolicyContext(
     },
     hasHolderChanged() {
       const holder = clusterLocks.findHolder(cluster, record.object, peers().all, clock.now());
-      return holder === undefined || !isDeepStrictEqual(holder, scratch.holder);
+      if (holder === undefined) return !guestWatch.history?.abandonedRuns().length;
+      return !isDeepStrictEqual(holder, scratch.holder);
     },
     stopReason(run) {
       const policy = record.object;

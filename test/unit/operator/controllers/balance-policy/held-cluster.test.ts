@@ -73,7 +73,7 @@ describe('a policy that reports ClusterHeld', () => {
     world.remove('old');
 
     expect(await migratesWithin(world, 8)).to.equal(false);
-    expect(conditionOf(world, 'Ready')).to.equal('False ForeignMigrations');
+    expect(conditionOf(world, 'Ready')).to.equal('True ClusterHeld');
     expect(await migratesWithin(world, 3)).to.equal(true);
   });
 });
