@@ -313,6 +313,8 @@ export interface Plan extends LoadFindings {
   readonly strategy: StrategyName;
   readonly result: PlanResult;
   readonly imbalance: Imbalance;
+  /** Cslb's imbalance by real use. It is set only if `imbalance` is that of pve-cslb, by load averages. */
+  readonly imbalanceByUse?: number | undefined;
   /** All nodes, sorted by name. */
   readonly nodes: readonly NodeAssessment[];
   /**

@@ -25,7 +25,7 @@ const IS_COMPARED: Readonly<Record<NodeRole, boolean>> = {
   Unknown: false,
 };
 
-type Loads = Pick<Plan, 'imbalance' | 'nodes'>;
+type Loads = Pick<Plan, 'imbalance' | 'imbalanceByUse' | 'nodes'>;
 
 /** What an evaluation or a refresh has read while no migration was in flight. */
 export interface EffectReading {
@@ -36,7 +36,7 @@ export interface EffectReading {
 
 /** Notes the imbalance with which the plan `id` starts, if one does. */
 export function noteRunStart(policy: Policy, id: string | undefined, loads: Loads): PolicyUpdate {
-  const { value } = loads.imbalance;
+  const value = comparableImbalance(loads);
   if (id === undefined || value === undefined) return (status) => status;
   const start = { imbalance: formatPercent(value), nodeCount: countComparedNodes(loads) };
   return (status) => ({ ...status, unmeasuredRun: { id, specDigest: statedDigest(policy), ...start } });
@@ -55,7 +55,7 @@ export function withRunEffect(
   const isRecent = entries.some((entry) => longestTimeSince(entry, inventory) <= MAX_DELAY_MS);
   const isDisturbed = isMaintaining || haveOthersMigrated(entries, history, inventory);
   if (!isRecent || predatesSpec(run, policy) || isDisturbed) return otherFields;
-  const { value } = plan.imbalance;
+  const value = comparableImbalance(plan);
   // A node without statistics may have them at the next reading.
   if (value === undefined || countComparedNodes(plan) !== run.nodeCount)
     return plan.nodes.some(({ role }) => role === 'Unknown') ? status : otherFields;
@@ -83,6 +83,11 @@ function haveOthersMigrated(
   return listedMigrations.some(
     (task) => task.state === 'Succeeded' && task.startTime >= lastStart && !isOwn(task),
   );
+}
+
+/** Returns the imbalance by real use. Load averages lag, and a plan shows them only while no node is overloaded. */
+function comparableImbalance({ imbalance, imbalanceByUse }: Loads): number | undefined {
+  return imbalanceByUse ?? imbalance.value;
 }
 
 function countComparedNodes({ nodes }: Loads): number {

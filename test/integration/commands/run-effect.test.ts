@@ -1,8 +1,11 @@
 // @extended: It is slow.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import type { HistoryEntry } from '../../../src/api/generated/balance-policy.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
 import {
   guestsOn,
   MIB,
@@ -46,6 +49,19 @@ describe('cslb history', () => {
     expect(stdout.match(/imbalance.*/gi)).to.deep.equal([
       `imbalance was ${before} before this run, and ${after} after it.`,
     ]);
+  });
+
+  it('shows both figures by real use if a run without a policy ends a high load average', async () => {
+    const { guestGroups, nodes } = parse(readFileSync('examples/skewed.yaml', 'utf8'));
+    const lab = await labs.start({ nodes, guestGroups, guests: [] });
+    await lab.advance(900_000);
+    const run = async (...args: string[]) => await runCslb(args, { env: lab.env, clock: lab.clock() });
+    const { stdout, stderr } = await run('balance');
+    const [, planned, promised] = /imbalance ([\d.]+)% → ([\d.]+)%/.exec(stderr + stdout) ?? [];
+    const [, before, after] =
+      /was ([\d.]+)% before.* ([\d.]+)% after/.exec((await run('history')).stdout) ?? [];
+    expect(Number(before)).to.equal(Number(planned));
+    expect(Number(after)).to.be.closeTo(Number(promised), 5);
   });
 
   it('reads its privileges once, and the version only with them, in a first run that records its effect', async () => {

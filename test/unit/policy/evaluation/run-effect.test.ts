@@ -157,6 +157,15 @@ describe('the effect of a run', () => {
     ]);
   });
 
+  it('has both figures from real use, also where a plan shows load averages', () => {
+    const status = noteRunStart(POLICY, '1-abc', { ...loads(0.2), imbalanceByUse: 0.597 })({
+      history: [migration(100)],
+    });
+    const plan = { ...loads(1.091), imbalanceByUse: 0.084 };
+    const reading = { plan, inventory: listing(100, 1), isMaintaining: false };
+    expect(withRunEffect(status, POLICY, reading).history?.[0]?.imbalance).to.deep.equal(PAIR);
+  });
+
   it('is not made up for a run whose start is not recorded', () => {
     const status = { history: [migration(100)] };
     const reading = { plan: loads(0.084), inventory: listing(100, 1), isMaintaining: false };
