@@ -20,9 +20,10 @@ const PROXY = `trap '' INT HUP; exec kubectl proxy "$@"`;
 /**
  * Reads a process ID, and waits until its input closes, which also happens if our process is killed. It then ends
  * that process and its descendants, such as a credential plugin, and removes the directory `$1`.
+ * A second line says that the process has exited. It gets no signal then, because its ID may have been reused.
  */
 const JANITOR = `end() { for pid; do set -- $(pgrep -P "$pid"); kill "$pid"; end "$@"; done; }
-read -r proxy; read -r _; end $proxy; rm -rf "$1"`;
+read -r proxy; read -r _ || end $proxy; rm -rf "$1"`;
 
 /**
  * kubectl's log entry about a failed request, which reports the same cause itself. A credential plugin may log in the
@@ -63,8 +64,9 @@ export function startProxy(flags: readonly string[], needsTerminal: boolean, io:
     detached: !needsTerminal,
     stdio: ['inherit', 'pipe', 'pipe'],
   });
-  janitor.stdin.write(`${kubectl.pid}\n`);
-  kubectl.on('exit', () => janitor.stdin.destroy());
+  // A write fails if the janitor has been killed, which must not end the command.
+  janitor.stdin.on('error', () => undefined).write(`${kubectl.pid}\n`);
+  kubectl.on('exit', () => janitor.stdin.end('\n'));
   const exited = Promise.allSettled([once(kubectl, 'exit'), once(janitor, 'exit')]);
   const dispatcher = new Agent({ connect: { socketPath } });
   let startupOutput = '';
