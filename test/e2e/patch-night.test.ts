@@ -1,6 +1,6 @@
 // @extended: It reboots whole clusters, with a real sshd and Ansible.
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -37,6 +37,12 @@ const RECIPES = fileURLToPath(new URL('../../examples/patch-night', import.meta.
 const NODES = ['pve1', 'pve2', 'pve3'];
 /** The programs of a node that only note their call. */
 const PROGRAMS = ['apt-get', 'ceph', 'systemctl'];
+/** The only real programs on a node's PATH. The stand-ins and Ansible need them. */
+const HARMLESS_PROGRAMS = ['python3', 'sh', 'sleep', 'tee', 'uname'];
+/** The programs that could take this machine down. They are stand-ins for the user's own shell too. */
+const POWER_PROGRAMS = ['halt', 'init', 'kexec', 'poweroff', 'reboot', 'shutdown', 'systemctl', 'telinit'];
+/** What would get past the stand-ins: a program's full path, and Ansible's modules that search for such a program. */
+const BYPASS = /(?<!#!)\/s?bin\/\w+|^[ -]*(\w+\.\w+\.)?(reboot|shutdown):/m;
 const UNATTENDED = [
   'apt-get update --error-on=any',
   'apt-get -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold dist-upgrade',
@@ -53,6 +59,8 @@ describe('the recipes of the patch night guide @root', function () {
 
   before(async function () {
     skipWithoutSsh(this);
+    const recipes = globSync(`${RECIPES}/*.{sh,yml}`).map((file) => readFileSync(file, 'utf8'));
+    for (const text of [...recipes, ...Object.values(COMMANDS)]) expect(text).to.not.match(BYPASS);
     folder = mkdtempSync(join(tmpdir(), 'patch-'));
     reaper = createReaper(folder);
     user = await createSshUser(folder);
@@ -62,9 +70,12 @@ describe('the recipes of the patch night guide @root', function () {
       const script = `#!/bin/sh\necho "$NODE ${name} $*" | tee -a '${folder}/calls'\ntest ! -e '${folder}/broken'\n`;
       writeFileSync(join(bin, name), script, { mode: 0o755 });
     }
+    for (const name of HARMLESS_PROGRAMS) symlinkSync(`/usr/bin/${name}`, join(bin, name));
+    for (const name of POWER_PROGRAMS)
+      writeFileSync(join(user.bin, name), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
     const ports: Record<string, number> = {};
     for (const node of NODES)
-      ports[node] = (await startSshServer(user, { NODE: node, PATH: `${bin}:/usr/bin:/bin` }, reaper)).port;
+      ports[node] = (await startSshServer(user, { NODE: node, PATH: bin }, reaper)).port;
     // No name may lead to this machine's own sshd.
     user.configure({ ...ports, '*': ports.pve1 ?? expect.fail('There is no server.') });
     // The sessions run on this machine, whose real programs must stay out of reach.
@@ -72,6 +83,7 @@ describe('the recipes of the patch night guide @root', function () {
       const found = await runCommand('ssh', ['root@pve1', `command -v ${name}`], user.env);
       expect(found.stdout.trim(), found.stderr).to.equal(join(bin, name));
     }
+    expect((await runCommand('ssh', ['root@pve1', 'echo "$PATH"'], user.env)).stdout.trim()).to.equal(bin);
   });
 
   after(async () => {

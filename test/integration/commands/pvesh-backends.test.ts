@@ -64,7 +64,7 @@ describe('cslb through pvesh', function () {
       () => requests('POST', '/migrate'),
       (count) => count > 0,
     );
-    process.kill(-(cslb.pid ?? 0), 'SIGKILL');
+    process.kill(-(cslb.pid ?? expect.fail('cslb has not started.')), 'SIGKILL');
     await ended;
   }
 

@@ -97,8 +97,11 @@ export async function nodeEnvironment(
     stop() {
       pvesh.close();
       for (const line of lines()) {
+        const pid = Number.parseInt(line, 10);
         try {
-          process.kill(-Number.parseInt(line, 10), 'SIGKILL');
+          // A unit that has ended may have left its ID to another process, which lacks this variable.
+          const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
+          if (variables.includes(`PVE_FOLDER=${folder}`)) process.kill(-pid, 'SIGKILL');
         } catch {
           // The process has already exited.
         }

@@ -39,6 +39,8 @@ export interface SshUser {
   /** The environment for `cslb`, in which `ssh` reads the test's configuration instead of the developer's. */
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
+  /** The first directory on the user's PATH. */
+  readonly bin: string;
   /**
    * Writes the configuration.
    *
@@ -66,6 +68,7 @@ export async function createSshUser(folder: string): Promise<SshUser> {
   chmodSync(join(bin, 'ssh'), 0o755);
   return {
     folder,
+    bin,
     env: { PATH: `${bin}${delimiter}${process.env.PATH}`, HOME: folder, TMPDIR: folder },
     configure(ports, { identity = 'user', known = 'host', port } = {}) {
       const key = known === 'nobody' ? '' : readFileSync(join(folder, `${known}.pub`), 'utf8');
