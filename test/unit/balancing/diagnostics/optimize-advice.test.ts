@@ -45,6 +45,18 @@ describe('the advice about Optimize', () => {
     );
   });
 
+  for (const [situation, misplaced, cutShort, advice] of [
+    ['guests stay misplaced', 2, false, 'Optimize would then meet a second obstacle'],
+    ['no guest is misplaced', 0, false, 'Optimize finds no migration either'],
+    ['guests stay misplaced, but the search was cut short', 2, true, 'Optimize finds no migration either'],
+  ] as const) {
+    it(`says "${advice}" if Optimize is stuck too, and ${situation}`, () => {
+      const stuck = makePlan({ ...UNEVEN, guests: [] }, optimize({ weights: { cpu: 0, memory: 1 } }));
+      const unmet = { ...stuck.unmet, before: misplaced, after: misplaced };
+      expect(describeOptimizePlan({ ...stuck, unmet, cutShort })).to.equal(advice);
+    });
+  }
+
   it('distinguishes why a plan is empty', () => {
     const accepted = plan({ tolerance: 0.7 });
     expect(describeOptimizePlan(accepted)).to.include('accepts the spread of 60 points');

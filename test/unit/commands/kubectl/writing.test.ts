@@ -13,6 +13,7 @@ import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import { drainingMaintenance } from '../../../support/policies/cluster-states.ts';
 import {
   demoMaintenance,
   demoPolicy,
@@ -76,6 +77,15 @@ describe('kubectl cslb, when it changes policies,', () => {
       expect(code).to.equal(0);
       expect(stdout).to.include(plan.id).and.to.include('kubectl cslb status lab --namespace proxmox');
       expect(annotations()).to.deep.equal({ 'pve-cslb.io/approve': plan.id });
+    });
+
+    it('refuses a plan that a running maintenance has outdated, and stores no approval', async () => {
+      put({ plan }, { mode: 'Approve' });
+      server.put(drainingMaintenance());
+      const { code, stderr } = await run('approve');
+
+      expect(stderr).to.match(/maintenance\s+has\s+outdated/);
+      expect([code, server.changes]).to.deep.equal([2, []]);
     });
 
     describe('on a terminal', () => {
