@@ -144,7 +144,7 @@ function leadMs(otherJob: ScheduledBackup, ownJob: ScheduledBackup): number {
   return lead > 0 && lead < Math.min(DAY_MS, (secondStart - firstStart) / 2) ? lead : 0;
 }
 
-/** Whether the policy relieves a node's memory. The index must have its memory accounted. */
+/** Whether a node is above `relieveAbove.memory`, and the policy relieves such nodes. Index the result of `accountMemory`. */
 export function isShortOfMemory(name: string, index: ClusterIndex): boolean {
   return relieves(index.settings, 'memory') && needsMemoryRelief(name, index);
 }
@@ -156,7 +156,7 @@ export function isExhausted(name: string, index: ClusterIndex): boolean {
   return remainingMemoryShare(node, index) >= CRITICAL_MEMORY_SHARE;
 }
 
-/** Returns a test of whether a guest's migration serves a node that is full: the guest leaves it, or makes room for one that does. */
+/** Returns a test of whether a migration helps a full node. Its guest either leaves that node, or makes room for a guest that leaves. */
 export function createReliefTest(
   plan: readonly PlannedMigration[],
   index: ClusterIndex,

@@ -213,7 +213,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
 };
 
-describe('the cause that a stuck cluster is told', () => {
+describe('the message about a stuck cluster', () => {
   const labs = liveLabs();
 
   for (const [balancer, balance] of Object.entries(BALANCERS)) {
@@ -224,7 +224,7 @@ describe('the cause that a stuck cluster is told', () => {
         // The command has the operator's planner and costs less, so the strategies take turns under the operator.
         const tier = balancer === 'the operator' && index % 2 !== turn ? ' @search' : '';
 
-        it(`is ${cause}, and its remedy works for ${balancer} with ${strategy}${tier}`, async () => {
+        it(`names ${cause}, with a remedy that works for ${balancer} with ${strategy}${tier}`, async () => {
           expect((await run(site)).message).to.match(says);
 
           const { kind, message } = await run(follow(site));
@@ -236,7 +236,7 @@ describe('the cause that a stuck cluster is told', () => {
 
   const messageOf = async (site: Site) => (await BALANCERS['cslb balance'](site, labs.folder)).message;
 
-  it('does not deny Optimize to a drain that needs both memory and Optimize', async () => {
+  it('advises both more memory and Optimize if a drain needs both', async () => {
     const site = siteOf(
       [
         [8, 8, 8],
@@ -252,7 +252,7 @@ describe('the cause that a stuck cluster is told', () => {
     );
   });
 
-  it('is placement.failures if every migration would take the room that HA needs for a large VM', async () => {
+  it('names placement.failures if every migration would take the room that HA needs for a large VM', async () => {
     const spec = { strategy: 'Optimize' };
     const site = siteOf([[[24, HA]], [12, 12], []], {}, { spec });
 
@@ -262,7 +262,7 @@ describe('the cause that a stuck cluster is told', () => {
     expect(await messageOf(site)).to.include('migration succeeded');
   });
 
-  it('is one exclusion after the other if excluded guests fit only on an excluded node', async () => {
+  it("names the guests' exclusion first, and then the node's, if excluded guests fit only on an excluded node", async () => {
     const site = withField(siteOf(ONE_WITH_ROOM), 'exclusions.nodes', ['pve3']);
     const both = withField(site, 'exclusions.vmids', WITHOUT_ROOM);
 
@@ -272,7 +272,7 @@ describe('the cause that a stuck cluster is told', () => {
     expect(await messageOf(site)).to.include('Remove pve3 from the exclusions');
   });
 
-  it('comes without the advice to stop guests if the node that lacks CPUs runs none', async () => {
+  it('does not advise stopping guests if the node that lacks CPUs has no guest', async () => {
     const site = siteOf(
       [
         [
@@ -315,7 +315,7 @@ describe('the cause that a stuck cluster is told', () => {
     expect(message).to.include('Add CPUs to pve2');
   });
 
-  it('is none in a command either, if the operator can exchange guests', async () => {
+  it('is absent in both programs if an exchange of guests balances the cluster', async () => {
     const onNode = (cpus: number) => [[4, {}, cpus] as const, [4, {}, cpus] as const, 18];
     const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });
 
@@ -323,7 +323,7 @@ describe('the cause that a stuck cluster is told', () => {
     expect((await BALANCERS['the operator'](site)).kind).to.equal('Moved');
   });
 
-  it("is not a guest's CPU load if the remedy is more memory", async () => {
+  it("does not mention a guest's CPU load if the remedy is more memory", async () => {
     const site = siteOf(
       [
         [[16, {}, 3], 16],
@@ -338,19 +338,19 @@ describe('the cause that a stuck cluster is told', () => {
       .and.not.include('of the CPU');
   });
 
-  it('comes with more memory as a second remedy if a node is away, which may be too small', async () => {
+  it('advises more memory as an alternative to bringing back a node that is in maintenance', async () => {
     const site = withNode(siteOf([...TWO_FULL, [14, 14], []]), 'pve4', { maintenance: true });
 
     expect(await messageOf(site)).to.include('Bring pve4 back into service, or add memory to pve2');
   });
 
-  it('is the devices rather than the HA rule that keeps those VMs on their node', async () => {
+  it("names the VMs' devices, and not the HA rule that also keeps the VMs on their node", async () => {
     expect(await messageOf(withHaRule(siteOf(UNEVEN, OBSTACLES.devices), ON_PVE1)))
       .to.include('Remove the device if the guest can do without it')
       .and.not.include('HA rule');
   });
 
-  it('comes with the advice to repair a failing replication before containers restart for it', async () => {
+  it('advises repairing a failing replication before it advises migrating the replicated containers', async () => {
     const replication = ON_PVE1.map((guest) => ({ guest, target: 'pve2', error: 'no space' }));
 
     expect(await messageOf(siteOf(UNEVEN, LOCAL_CONTAINER, { more: { replication } }))).to.match(
@@ -358,7 +358,7 @@ describe('the cause that a stuck cluster is told', () => {
     );
   });
 
-  it('is what keeps Optimize from draining a node while Cslb is content', async () => {
+  it('advises Optimize for a drain under Cslb, and names the obstacle that Optimize would meet next', async () => {
     const spec = { placement: { drainNodes: ['pve1'] } };
     const site = siteOf(
       [
@@ -377,7 +377,7 @@ describe('the cause that a stuck cluster is told', () => {
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });
 
-  it('is the larger of two dominant guests, and the other follows the remedy', async () => {
+  it('names the larger of two dominant guests as the cause, and the smaller guest only after the remedy', async () => {
     const site = siteOf([[[2, {}, 3]], [20]], {}, { spec: { strategy: 'Optimize' } });
 
     expect(await messageOf(site)).to.match(
@@ -385,7 +385,7 @@ describe('the cause that a stuck cluster is told', () => {
     );
   });
 
-  it('is never a pause that a task with a lock may have caused', async () => {
+  it('does not advise resuming a paused guest that has a lock, because a task may have paused it', async () => {
     expect(await messageOf(siteOf(UNEVEN, { status: 'paused', ...OBSTACLES.locks }))).not.to.include(
       'Resume',
     );

@@ -16,7 +16,10 @@ export function whatToAdd(stuckPlan: StuckPlan, group: StayingGroup | undefined)
   return (group ? roomOnTarget(group, stuckPlan) : roomOnBusiest(stuckPlan)) ?? 'a node, or stop guests';
 }
 
-/** Says what to add to the node that the guests' reason names, or else to the emptiest other node. */
+/**
+ * Returns the CPUs or the memory that a target needs before one of these guests fits there. The target is the node
+ * that has refused the guests. If their reason names none, it is the least loaded node that they could go to.
+ */
 function roomOnTarget(group: StayingGroup, { plan, cluster, settings }: StuckPlan): string | undefined {
   const [{ node: source, target: namedNode }] = group;
   const nodes = indexBy(onlineNodes(cluster), ({ name }) => name);

@@ -134,12 +134,12 @@ function liftRules(stuckPlan: StuckPlan): CandidateRemedy | undefined {
       );
       const [obstacle] = groupStaying(freedGuests);
       if (obstacle === undefined) return undefined;
-      // A rule may be there to keep a guest with what it needs, such as a device, so that comes first.
+      // A rule may only exist because the guest needs something on its node, such as a device. That need is named first.
       const need = groupStaying(findStaying(migration, cluster, settings)).find(
         ([{ vmid, block }]) => vmid === obstacle[0].vmid && isOwnNeed(block),
       );
       if (need) return { ...explainObstacle(need, stuckPlan), freed: freedGuests };
-      // No user has written the rule on control planes, so it is named even if it keeps little load.
+      // Users may not know our built-in rule for control planes, so it is named even if its guests have little load.
       return {
         ...explainRule(obstacle, stuckPlan),
         freed: freedGuests,
@@ -149,7 +149,10 @@ function liftRules(stuckPlan: StuckPlan): CandidateRemedy | undefined {
   };
 }
 
-/** Whether a block is neither a rule nor a permission. `TargetNotAllowed` may be how Proxmox reports an HA rule. */
+/**
+ * Whether a guest stays because of something that it needs, such as a device, and not because of a rule or a permission.
+ * `TargetNotAllowed` does not count, because Proxmox may report an HA rule that way.
+ */
 function isOwnNeed(block: BlockKind): boolean {
   return !isAboutRules(block) && !isAboutPermission(block) && block !== 'TargetNotAllowed';
 }

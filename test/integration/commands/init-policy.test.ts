@@ -87,7 +87,7 @@ describe('the policy of cslb init', () => {
     expect(await init()).to.include('tolerance 77%');
   });
 
-  it("lets a user's dry run count whose line is above the line of init", async () => {
+  it("gives way to a user's DryRun policy that the configuration file names on an earlier line", async () => {
     const { init, run, simulator } = await startLab();
     await init();
     const own = labs.save('own.yaml', OWN_POLICY.replace('tolerance: 77%', 'tolerance: 1%, mode: DryRun'));
@@ -102,7 +102,7 @@ describe('the policy of cslb init', () => {
       .and.not.match(/rm -f .*own\.yaml/);
   });
 
-  it("gives way to a user's copy of it that has the same name", async () => {
+  it("gives way to a user's edited copy with the same file name in another directory", async () => {
     const { init, run } = await startLab();
     await init();
     const copy = join(labs.folder, 'git', 'policy.yaml');
@@ -115,7 +115,7 @@ describe('the policy of cslb init', () => {
       .and.not.include('warning');
   });
 
-  it('gives way if it is deleted, and the configuration file is copied elsewhere', async () => {
+  it("may be deleted without a warning if a moved configuration file also names a user's policy", async () => {
     const { init, run } = await startLab();
     await init();
     rmSync(initPolicy());
@@ -129,7 +129,7 @@ describe('the policy of cslb init', () => {
       .and.not.include('warning');
   });
 
-  it('may be overwritten and named a second time', async () => {
+  it('is used without a warning if the user overwrites its file, and the configuration file names that file again', async () => {
     const { init, run } = await startLab();
     await init();
     writeFileSync(initPolicy(), OWN_POLICY);
@@ -140,7 +140,7 @@ describe('the policy of cslb init', () => {
       .and.not.include('warning');
   });
 
-  it('is turned off by an empty line below its own', async () => {
+  it('is ignored if a later line of the configuration file sets `policy:` to nothing', async () => {
     const { init, run } = await startLab();
     await init();
     appendFileSync(initPolicy(), '  tolerance: 77%\n');
@@ -149,7 +149,7 @@ describe('the policy of cslb init', () => {
     expect(await run('plan')).to.include('tolerance 20%');
   });
 
-  it("loses its edits to a user's policy only with a warning", async () => {
+  it("causes a warning if it has been edited, but the configuration file names a user's policy instead", async () => {
     const { init, run } = await startLab();
     await init();
     appendFileSync(initPolicy(), '  exclusions: {vmids: [100]}\n');
@@ -205,7 +205,7 @@ describe('the policy of cslb init', () => {
     expect(await run('balance', '--quiet')).to.equal('');
   });
 
-  it('has a strategy that counts, and that a line in the configuration file overrides only with a warning', async () => {
+  it('sets the strategy, and causes a warning if the configuration file overrides that strategy', async () => {
     const { init, run } = await startLab();
     expect(await init()).to.not.include('overrides');
     edit(initPolicy(), /strategy: Cslb/, 'strategy: Optimize');

@@ -18,10 +18,12 @@ import { latestLoad, type NodeTimeline } from './timeline.ts';
 const ENDED_SHARE = 0.5;
 
 /**
- * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
- * those that are nearly out of memory both now and on average, busiest first. A node can be listed twice.
- * Without a `contentionThreshold`, a node has to be above `relieveAbove.cpu` instead, now and on average.
- * With a `reliefScope`, the resource must also be above `relieveAbove`.
+ * Returns one entry for each node and resource that is strained, with the busiest node first.
+ * - CPU is strained if the last five-minute interval exceeded `contentionThreshold`. Without that setting, the
+ *   present and the average use must exceed `relieveAbove.cpu` too.
+ * - Memory is strained if `relievesTightMemory` is set, and the node is nearly full both now and on average.
+ *
+ * If the settings have a `reliefScope`, only resources above their `relieveAbove` count.
  */
 export function strainedNodes(
   assignment: Assignment,
@@ -44,7 +46,7 @@ export function strainedNodes(
       fullResources(assignment, timeline.node).find((full) => full.resource === 'cpu' && !full.pressure)
         ?.relieveAbove ??
       Number.POSITIVE_INFINITY;
-    // Only the present load shows whether one guest saturates a node, so a job that has just ended would look curable.
+    // A burst that has just ended needs no relief. The present load would no longer show that one guest caused it alone.
     const hasEnded = online.stats.cpuUsedShare < Math.min(ENDED_SHARE, contentionThreshold);
     const found: StrainedNode[] = [];
     if (cpu > contentionThreshold && !hasEnded) {
