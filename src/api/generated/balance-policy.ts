@@ -415,7 +415,7 @@ export interface MigrationWindow {
   readonly timeZone?: string;
 }
 /**
- * The observed state.
+ * What the policy has found and done. Read `conditions` first, then `imbalance`, `plan` and `history`. Fields that are described as the operator's bookkeeping may change in any version.
  */
 export interface BalancePolicyStatus {
   /**

@@ -98,7 +98,7 @@ export interface CertificateAuthorityRef {
   readonly key: string;
 }
 /**
- * The observed state.
+ * What the operator knows of the cluster. Read `conditions` first, then `missingPrivileges` and `harmedGuests`. Fields that are described as the operator's bookkeeping may change in any version.
  */
 export interface PveClusterStatus {
   /**

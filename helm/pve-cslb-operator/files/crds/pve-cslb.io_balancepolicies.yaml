@@ -905,7 +905,9 @@ spec:
                   minimum: 0
                   maximum: 200
             status:
-              description: The observed state.
+              description: >-
+                What the policy has found and done. Read `conditions` first, then `imbalance`, `plan` and `history`.
+                Fields that are described as the operator's bookkeeping may change in any version.
               type: object
               # Who judges objects by kstatus takes one without any status for one that is done.
               default: { observedGeneration: -1 }

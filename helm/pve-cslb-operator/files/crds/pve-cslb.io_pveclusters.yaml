@@ -244,7 +244,9 @@ spec:
                         && duration(self) >= duration('10s') && duration(self) <= duration('1h')
                       message: must be a duration in h, m or s, such as '60s' or '5m', at least 10s and at most 1h
             status:
-              description: The observed state.
+              description: >-
+                What the operator knows of the cluster. Read `conditions` first, then `missingPrivileges` and `harmedGuests`.
+                Fields that are described as the operator's bookkeeping may change in any version.
               type: object
               # Who judges objects by kstatus takes one without any status for one that is done.
               default: { observedGeneration: -1 }
