@@ -1,5 +1,7 @@
 import { present } from '../lib/text/listing.ts';
+import { shortenBefore } from '../lib/text/shortened-text.ts';
 import { formatTime } from '../lib/timestamp.ts';
+import { POLICY_LIMITS } from './generated/status-limits.ts';
 import type { Reason } from './reasons.ts';
 
 /**
@@ -47,14 +49,23 @@ export function untilEvent(text: string): Until {
   return { text };
 }
 
-/** Returns the message of a wait. The cause comes first. */
+/** Returns the message of a wait. The cause comes first, and is truncated if the way out would not fit into a condition. */
 export function describeWait({ cause, until, advice, details }: Explanation): string {
-  return present([cause, until?.text, advice, details]).join(' ');
+  const wayOut = present([until?.text, advice]).join(' ');
+  return present([shortenBefore(cause, wayOut, POLICY_LIMITS['conditions[].message']), details]).join(' ');
 }
 
 /** Returns the message without the wait's end, for work that has not begun or has failed. */
 export function describeObstacle({ cause, advice, details }: Explanation): string {
   return present([cause, advice, details]).join(' ');
+}
+
+/** How many characters an obstacle may take, if it shares a condition or a node's entry with another message. */
+const MAX_QUOTED_LENGTH = 400;
+
+/** Like `describeObstacle`, for an obstacle that is a part of another message. */
+export function quoteObstacle({ cause, advice, details }: Explanation): string {
+  return present([shortenBefore(cause, advice, MAX_QUOTED_LENGTH), details]).join(' ');
 }
 
 /** Returns the first wait, with the other ones as its details. */

@@ -13,6 +13,18 @@ export function shortenMessage(message: string, maxLength: number): string {
   return isInCommand ? `${short.slice(0, short.lastIndexOf('`'))}…` : short;
 }
 
+/** So many characters name a subject and the first items of its list. */
+const MIN_LEAD_LENGTH = 80;
+
+/**
+ * Joins a text that may grow with the cluster to the remedy that follows it. The text is truncated, so that the remedy
+ * ends within `maxLength` characters.
+ */
+export function shortenBefore(text: string, remedy: string | false | undefined, maxLength: number): string {
+  if (!remedy) return text;
+  return `${shortenMessage(text, Math.max(MIN_LEAD_LENGTH, maxLength - remedy.length - 1))} ${remedy}`;
+}
+
 /** Whether `short` equals `text` or is a result of `shorten(text)`. */
 export function matchesShortened(short: string, text: string): boolean {
   return short === text || (short.endsWith('…') && text.startsWith(short.slice(0, -1)));

@@ -1,3 +1,4 @@
+import { describeWait } from '../../api/wait.ts';
 import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
@@ -84,5 +85,5 @@ export function describeColocatedVms(colocated: Homes, cluster: Cluster): string
     const guest = cluster.guests.find((each) => each.vmid === vmid);
     return guest ? `run \`${returnCommand(guest, home)}\`` : `move ${vmid} to ${home}`;
   });
-  return `${hosts.join(' ')} To spread the VMs, ${moves.join(', and then ')}.`;
+  return describeWait({ cause: hosts.join(' '), advice: `To spread the VMs, ${moves.join(', and then ')}.` });
 }

@@ -1,16 +1,17 @@
-import type { ConditionUpdate } from '../../api/condition-updates.ts';
+import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import { failedGate } from '../../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { entryState, isRebooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { outlastsWait, REMEDIES, type Remedy } from '../../api/remedies.ts';
-import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
+import { describeWait, quoteObstacle, type Wait } from '../../api/wait.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
+import { shortenBefore } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
@@ -92,9 +93,10 @@ export function summarizeStatus(
   const resume = current.reason === 'Suspended' && terms.howToResume?.();
   const outlook = current.reason === 'OutsideWindow' && describeAhead(preview, nodes, terms);
   const halt = isSuspended && current.reason !== 'Suspended' && describeHalt(workNode, status);
+  const facts = present([halt, current.message, outlook, warning]).join(' ');
   const shownState = {
     reason: current.reason,
-    message: present([halt, current.message, outlook, warning, resume, wayBack]).join(' '),
+    message: shortenBefore(facts, resume || wayBack, MAX_CONDITION_MESSAGE_LENGTH),
   };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
@@ -143,14 +145,14 @@ function whyFailed(
   const advice = present([
     howToStart(status.reboot),
     hasBooted && describeKernels(failedNode),
-    why && describeObstacle(why),
+    why && quoteObstacle(why),
     retry,
-    hasBooted && advise(terms.program, 'AcceptLosses'),
   ]).join(' ');
   return {
     reason: 'NodeFailed',
     cause: asSentence(failedNode.message ?? failedNode.name),
     advice,
+    details: hasBooted ? advise(terms.program, 'AcceptLosses') : undefined,
     stalled: true,
   };
 }

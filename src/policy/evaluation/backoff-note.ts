@@ -48,7 +48,9 @@ export function describeBackoff(
     ? []
     : livePlan.cluster.nodes.filter(({ name }) => ownHold.backoffNodes.includes(name));
   const guestWait = !hasDeadline && livePlan.plan.impasse?.awaitsBackoff && describeImpasse(livePlan.plan);
-  const wayOut = present([guestWait, ...describeFailingTargets({ nodes }), ...advice]).join(' ');
+  // The list of targets grows with the cluster, so the advice follows its first entry.
+  const [firstTarget, ...otherTargets] = describeFailingTargets({ nodes });
+  const wayOut = present([guestWait, firstTarget, ...advice, ...otherTargets]).join(' ');
   return { ...failureField, wayOut, coveredNodes: ownHold.backoffNodes };
 }
 

@@ -133,7 +133,7 @@ function describeBlockers(
   const advice =
     cluster.guests.some((guest) => !guest.template && isExcluded(guest)) &&
     'To let excluded guests leave, set spec.exclusions.duringMaintenance: Migrate.';
-  return present([waitNote, why, advice]).join(' ') || (plan.result.kind === 'Imbalanced' ? UNDER_WAY : '');
+  return present([waitNote, advice, why]).join(' ') || (plan.result.kind === 'Imbalanced' ? UNDER_WAY : '');
 }
 
 /**

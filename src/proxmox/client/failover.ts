@@ -255,6 +255,7 @@ function isUnknownPath({ status, path }: HttpResponse): boolean {
 /**
  * Combines the errors of all endpoints under the most useful code. An untrusted certificate ranks first,
  * because a user must fix it, and `Unreachable` ranks last. Advice that fits several endpoints is given once.
+ * The further endpoints with the same advice come last, because a condition loses the end of a long message.
  */
 function combineFailures(failures: readonly OperatorError[]): OperatorError {
   const worst =
@@ -267,9 +268,10 @@ function combineFailures(failures: readonly OperatorError[]): OperatorError {
   const byAdvice = Map.groupBy(ranked, (error) =>
     error instanceof EndpointError ? error.advice : undefined,
   );
-  const sentences = [...byAdvice].flatMap(([advice, errors]) => [
-    ...errors.map((error) => (error instanceof EndpointError ? error.fact : error.message)),
-    ...(advice === undefined ? [] : [advice]),
-  ]);
-  return new OperatorError(worst.code, sentences.join(' '));
+  const groups = [...byAdvice.values()];
+  const firstMessages = groups.map(([first]) => first?.message);
+  const furtherFacts = groups
+    .flatMap((errors) => errors.slice(1))
+    .map((error) => (error instanceof EndpointError ? error.fact : error.message));
+  return new OperatorError(worst.code, [...firstMessages, ...furtherFacts].join(' '));
 }

@@ -1,5 +1,6 @@
 // @extended: It is slow.
 import { expect } from 'chai';
+import { OperatorError } from '../../../src/lib/errors.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import {
   BOUND,
@@ -62,6 +63,21 @@ describe('when its node can no longer be read, a finished maintenance', () => {
     });
     await world.run(MINUTE);
     expect(isComplete(world)).to.equal(false);
+  });
+});
+
+describe('a reboot during which all endpoints fail', () => {
+  it('shows the command that starts its guests after the list of endpoints', async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Rebooting');
+    const failure =
+      'https://pve1.example:8006 cannot be reached: there is no route to the host (EHOSTUNREACH). ';
+    world.proxmox.readInventory = () => Promise.reject(new OperatorError('Unreachable', failure.repeat(12)));
+    await world.run(HOUR);
+    expect(conditionMessage(world, 'Stalled'))
+      .to.contain('cannot be reached')
+      .and.contain('startall --force 1 --vms 900`');
   });
 });
 

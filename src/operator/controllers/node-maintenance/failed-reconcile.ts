@@ -58,8 +58,8 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
     releaseFailure && describeWait(releaseFailure),
     stalled && howToStart(reboot),
     howToRelease,
-  ]);
-  const message = advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
+  ]).join(' ');
+  const message = advice ? describeWait({ cause: asSentence(failure.message), advice }) : failure.message;
   const isLong = isLongWait(clock.monotonic() - scratch.failingSince);
   const retry = await storeFailure({ ...context, scratch: runScratch }, error, {
     logMessage: 'Could not maintain nodes',
