@@ -15,7 +15,8 @@ import { isAbsent, type ReturnState } from './return-state.ts';
 
 /** How long a return waits for the Nodes of a control plane. That outlasts their boot, whereas a cordon may last for days. */
 const CONTROL_PLANE_WAIT_MS = 900_000;
-const HUNG_BACKUP = 'its backup has run for more than a day (if that task hangs, stop it in Proxmox)';
+const HUNG_BACKUP =
+  'its backup has run for more than a day (if that task hangs, stop it in Proxmox, which loses that backup)';
 
 /**
  * Returns the wait for guests that may be able to return soon, if there are any.
@@ -87,7 +88,7 @@ function afterBackup(guests: readonly Guest[]): WayOut {
     until: untilEvent('The return goes on after the backup job.'),
     advice: guests.some(({ dueBackup }) => dueBackup)
       ? SKIP_BACKUP_WAIT
-      : 'If the job hangs, stop its task in Proxmox.',
+      : 'If the job hangs, stop its task in Proxmox, which loses its remaining backups.',
   };
 }
 

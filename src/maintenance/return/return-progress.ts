@@ -3,6 +3,7 @@ import { countOf } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { PROOF_MS } from '../../migrations/watch/watch-record.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { COST_OF_STOPPING } from '../state/stall.ts';
 import type { ReturnState } from './return-state.ts';
 
 /** Says what a return that is under way waits for, for `Ready` and for the commands. This module does no I/O. */
@@ -17,7 +18,7 @@ export function whyMigrationHangs({ record, migrations, clock }: MaintenanceCont
     migration && {
       reason: 'GuestsLeft',
       cause: `The return of guest ${migration.vmid} has taken longer than timeouts.drain.`,
-      advice: `Wait for its migration, or stop that task on ${migration.source} if it hangs.`,
+      advice: `Wait for its migration. If that task hangs, stop it on ${migration.source}, ${COST_OF_STOPPING}.`,
       stalled: true,
     }
   );

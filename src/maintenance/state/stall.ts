@@ -1,15 +1,19 @@
 import type { Reason } from '../../api/reasons.ts';
 import type { Wait } from '../../api/wait.ts';
 
+/** What it costs to stop a task in Proxmox, as a clause that follows "stop it". */
+export const COST_OF_STOPPING = 'which loses its work, and can leave a container down or a VM locked';
+const HUNG_TASK = `See the tasks with \`pvesh get /cluster/tasks\`. If a task hangs, stop it, ${COST_OF_STOPPING}.`;
+
 /** Where to look if a wait that should have ended by itself does not. */
 const ADVICE_ON_LASTING_WAITS: Readonly<Partial<Record<Reason, string>>> = {
   CephUnhealthy: 'See what Ceph lacks with `ceph health detail`, and repair that.',
   HaBusy: 'See what HA is doing with `ha-manager status`, and repair that.',
   QuorumAtRisk: 'See the votes with `pvecm status`, and restore the missing ones.',
   NotQuorate: 'See the votes with `pvecm status`, and restore the missing ones.',
-  NodeBusy: 'If a task hangs, stop it: `pvesh get /cluster/tasks` lists them.',
-  BulkShutdown: 'If the task hangs, stop it: `pvesh get /cluster/tasks` lists it.',
-  Migrating: 'If a task hangs, stop it: `pvesh get /cluster/tasks` lists them.',
+  NodeBusy: HUNG_TASK,
+  BulkShutdown: HUNG_TASK,
+  Migrating: HUNG_TASK,
   ClusterHeld: 'See why that work does not end, and finish or end it.',
 };
 const GENERAL_ADVICE = 'Remove the cause, or end the maintenance.';

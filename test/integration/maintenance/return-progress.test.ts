@@ -59,7 +59,9 @@ describe('a return that is under way', function () {
     await site.pass(2);
     expect(site.condition('Stalled')?.status).not.to.equal('True');
     await site.pass(3);
-    expect(site.condition('Stalled')?.message).to.include('The return of guest 100 has taken longer');
+    expect(site.condition('Stalled')?.message)
+      .to.include('The return of guest 100 has taken longer')
+      .and.include('a container down');
     await site.complete();
     expect(site.nodeOf(100)).to.equal('pve1');
   });
@@ -82,6 +84,24 @@ describe('a return that is under way', function () {
       expect(text).to.match(FIRST_GUEST).and.include('All guests are home.');
       expect(text.match(/Every guest/g)).to.have.lengthOf(1);
       expect(text).not.to.include('Waiting for the operator');
+    } finally {
+      await world.close();
+    }
+  });
+
+  it('is started by the command that `kubectl cslb drain` prints, although another cluster drains its pve1 too', async () => {
+    const world = await openQuickCommandWorld(THREE_VMS);
+    try {
+      const { stdout } = await world.run('drain pve1 --yes');
+      const [, words = ''] = /kubectl cslb (drain .*--return.*) -n /.exec(stdout) ?? [];
+      await world.addMaintenance('other', {
+        action: 'Drain',
+        nodes: ['pve1'],
+        clusterRef: { name: 'other' },
+      });
+      const { code, stderr } = await world.run(words);
+      expect(code, stderr).to.equal(0);
+      expect((await world.maintenances()).map(({ spec }) => spec.clusterRef.name)).to.deep.equal(['other']);
     } finally {
       await world.close();
     }

@@ -13,6 +13,11 @@ describe('a wait', () => {
     );
   });
 
+  for (const reason of ['NodeBusy', 'Migrating'] as const)
+    it(`names the cost of stopping a task when ${reason} stalls`, () => {
+      expect(asStalled({ ...busy, reason, until }).advice).to.include('a container down');
+    });
+
   it('compiles only with a way out, and gains advice when it stalls', () => {
     // @ts-expect-error A wait needs an end or advice.
     busy satisfies Wait;

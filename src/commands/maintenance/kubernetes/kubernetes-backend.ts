@@ -151,6 +151,7 @@ function isUnderWay(maintenance: StoredMaintenance, wanted: NewSpec): boolean {
 }
 
 /** Returns the command that ends a drain and brings its guests back. */
-function returnCommand(session: PluginSession, { nodes }: NewSpec): string {
-  return inContext(session, `kubectl cslb drain ${nodes.join(' ')} --end --return -n ${session.namespace}`);
+function returnCommand(session: PluginSession, { nodes, clusterRef }: NewSpec): string {
+  const scope = `--cluster ${clusterRef.name} -n ${session.namespace}`;
+  return inContext(session, `kubectl cslb drain ${nodes.join(' ')} --end --return ${scope}`);
 }
