@@ -220,7 +220,6 @@ function describeOldKernel(
 ): string {
   const fact = `It booted ${kernelAfter} again although ${kernelInstalled} is installed`;
   // A command stores its round with `BootedBefore`.
-  if (onlyIf === 'BootedBefore')
-    return `${fact}. ${adviseOnOldKernel(name)} Then reboot that node without --only-if.`;
-  return `${fact}, so this maintenance does not reboot it for that kernel again. ${adviseOnOldKernel(name)} Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
+  if (onlyIf === 'BootedBefore') return `${fact}. ${adviseOnOldKernel(name)}`;
+  return `${fact}, so this maintenance does not reboot it for that kernel again. ${adviseOnOldKernel(name, 'reboot it yourself or set the annotation pve-cslb.io/retry-nodes')}`;
 }

@@ -32,11 +32,15 @@ export function keptReboots(reboots: readonly PastReboot[], limit: number): read
   return reboots.filter((reboot) => keptEntries.includes(reboot));
 }
 
-/** Says how to make a node boot its newest kernel. */
-export function adviseOnOldKernel(node: string): string {
-  return `If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${node}; otherwise \`proxmox-boot-tool refresh\` says what is wrong.`;
+/**
+ * Says how to make a node boot its newest kernel. A user may have pinned the old kernel because the new kernel is bad.
+ *
+ * @param howToReboot A clause in the imperative.
+ */
+export function adviseOnOldKernel(node: string, howToReboot = 'reboot that node without --only-if'): string {
+  return `If you have pinned the old kernel, nothing is wrong. Otherwise, \`proxmox-boot-tool refresh\` on ${node} shows the cause. To try the new kernel, fix that cause or run \`proxmox-boot-tool kernel unpin\` there, and then ${howToReboot}.`;
 }
 
 export function describeTriedKernel(node: string, { running, newest }: NodeKernels): string {
-  return `${node} runs ${running}, although it has already rebooted for ${newest}, so it is skipped until a newer kernel arrives. ${adviseOnOldKernel(node)} Then reboot that node without --only-if.`;
+  return `${node} runs ${running}, although it has already rebooted for ${newest}, so it is skipped until a newer kernel arrives. ${adviseOnOldKernel(node)}`;
 }

@@ -58,10 +58,13 @@ describe('cslb reboot --only-if KernelOutdated', () => {
       return unwrapped(stdout);
     }
     expect(await runNight())
-      .to.include('Then reboot that node without --only-if.')
+      .to.match(
+        /If you have pinned the old kernel, nothing is wrong\. .* reboot that node without --only-if\./,
+      )
       .and.not.match(SKIPPED);
     expect(await runNight())
       .to.match(SKIPPED)
+      .and.match(/If you have pinned the old kernel, nothing is wrong\. .*kernel unpin/)
       .and.include('No other selected node has a new kernel');
     site.simulator.control.installKernel('pve1', KERNEL);
     expect(await runNight()).to.match(SKIPPED);
