@@ -34,6 +34,11 @@ export function undoCommand(entry: HistoryEntry): string {
   return migrateCommand(entry, entry.source, { isRunning: true, copiesDisks: true });
 }
 
+/** Returns the sentence that precedes the undo command, and names what that command costs. */
+export function introduceUndo({ type }: Pick<HistoryEntry, 'type'>, host: string): string {
+  return `To migrate it back, ${type === 'lxc' ? 'which restarts it, ' : ''}run this as root on ${host}:`;
+}
+
 export function isInFlight({ state }: MigrationView): boolean {
   return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
 }

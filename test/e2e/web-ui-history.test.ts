@@ -53,6 +53,12 @@ describe("the web UI's history, in a real browser,", () => {
     expect(deleted).to.include('Guest 103 is gone').and.not.include('qm migrate');
   });
 
+  it("says that a container's undo command restarts it", async () => {
+    const history = [endedEntry(100, { type: 'lxc' })];
+    const [entry] = await entriesOnceItSays('pct migrate', policyWith({ history }));
+    expect(entry).to.include('To migrate it back, which restarts it, run');
+  });
+
   it("lists a deleted maintenance's migration and reboot, newest first", async () => {
     const owner = { kind: 'NodeMaintenance', name: 'kernel' } as const;
     const times = { startTime: minutesAgo(9), endTime: minutesAgo(5) };

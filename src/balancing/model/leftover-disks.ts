@@ -27,6 +27,7 @@ export function describeLeftoverDisks(localDisks: readonly GuestVolume[]): strin
 
 /** Says that disks without a size keep their guest from a storage, and how to go on. */
 export function describeUnsizedDisks(keys: readonly string[], storage: string): string {
-  const removal = keys.every(isUnusedKey) ? 'remove that disk, or ' : '';
-  return `Proxmox reports no size for its ${abbreviateList(keys)}, which may fill ${storage}: ${removal}check its size and migrate the guest yourself`;
+  // The condition precedes the removal, because a preview may cut the sentence.
+  const removal = keys.every(isUnusedKey) ? ', or, if you no longer need its data, remove that disk' : '';
+  return `Proxmox reports no size for its ${abbreviateList(keys)}, which may fill ${storage}: check its size and migrate the guest yourself${removal}`;
 }

@@ -21,7 +21,7 @@ export function describeStorageFault(fault: StorageFault, type: Guest['type']): 
   const disks = abbreviateList(fault.keys);
   const cause = `its ${disks || 'snapshot or pending change'} ${fault.keys.length > 1 ? 'are' : 'is'} on storage '${fault.storage}', which ${fact}`;
   if (disks === '' || preventsStart(fault))
-    return `${cause}. ${remedy}, or remove what is on it from the guest`;
+    return `${cause}. ${remedy}, or, if you no longer need its data, remove what is on it from the guest`;
   const removal = `remove ${disks} from ${type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc"}`;
   if (fault.state === 'Deleted') return `${cause}, so ${removal}`;
   const working = `${remedy}, and then remove ${disks} if you no longer need that data`;

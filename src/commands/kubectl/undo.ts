@@ -3,7 +3,7 @@ import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { StoredClusterFacts } from '../../presentation/cluster-facts.ts';
 import type { PastMigration } from '../../presentation/cluster-view.ts';
-import { movesGuest, undoCommand } from '../../presentation/guest-migrations.ts';
+import { introduceUndo, movesGuest, undoCommand } from '../../presentation/guest-migrations.ts';
 import { reportedGuests } from '../../presentation/guest-reasons.ts';
 import { findWayBack, type LastEvaluation } from '../../presentation/guest-since-migration.ts';
 import { statusesOf } from '../../presentation/merged-history.ts';
@@ -50,7 +50,7 @@ export const undo = policyCommand({
     const ambiguity = `A guest with VMID ${vmid} was also migrated in PveCluster ${otherClusters.join(', ')}. To choose that one, give its name, its policy or its --namespace.`;
     const owner = facts.maintenances.find(({ metadata }) => metadata.name === maintenance);
     const instructions = [
-      `To migrate it back, run this as root on ${host}:`,
+      introduceUndo(entry.companions?.find((each) => each.vmid === vmid) ?? entry, host ?? ''),
       '',
       `    ${command}`,
       ...(policy ? ['', ...wrap(advice), '', `    ${commandFor('suspend', policy)}`] : []),

@@ -148,7 +148,7 @@ function whyUnknown(names: readonly string[]): Wait | undefined {
 }
 
 function describeOff(node: string): string {
-  return `${node} is off, which spec.nodesThatMayBeOff allows, and is maintained when it is back. If it never will be, remove it from the cluster: \`pvecm delnode ${node}\`.`;
+  return `${node} is off, which spec.nodesThatMayBeOff allows, and is maintained when it is back. If it never will be, remove it from the cluster, which cannot be undone: \`pvecm delnode ${node}\`.`;
 }
 
 /** Whether the node still needs the maintenance's action. Throws if the node cannot be read. */

@@ -173,7 +173,7 @@ export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retr
       : ' for up to a day';
     const isPastDay = noGuestsReasonOf(withoutStranding(record), node, now) === undefined;
     const retry = retryPhrase ?? (isPastDay && '`cslb balance` once with --retry-nodes');
-    const remedies = present([reason.remedy, retry && `run ${retry}`]).join(', or ');
+    const remedies = present([retry && `run ${retry}`, reason.remedy]).join(', or ');
     return `receives no guests${span}, because ${reason.cause}; to allow guests again once the cause is fixed, ${remedies}`;
   });
   return { ...inventory, cluster };
@@ -188,7 +188,7 @@ interface NoGuestsReason {
 function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): NoGuestsReason | undefined {
   const incidents = incidentsSinceRepair(record, node, now);
   const vmidsOf = (list: readonly Incident[]) => abbreviateList(list.map(({ vmid }) => vmid));
-  const remedy = 'reboot the node';
+  const remedy = 'reboot the node (which stops its guests)';
   const outage = incidents.findLast(({ nodeWentDown }) => nodeWentDown);
   if (outage) {
     const ownBootUntil = Date.parse(outage.time) + OWN_BOOT_WITHIN_MS;

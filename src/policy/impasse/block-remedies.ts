@@ -47,9 +47,9 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   TiedToNode: 'Remove that dependency, or allow the move by listing its kind in `migration.ignoreTies`.',
   LocalImage: 'Remove that volume if the guest can do without it, or use shared storage.',
   StorageDisabled:
-    'Enable the storage, or remove the disk from the guest. If the storage is disabled and gone for good, first remove it under Datacenter > Storage.',
+    'Enable the storage, or remove the disk from the guest if you no longer need its data. If the storage is disabled and gone for good, first remove it under Datacenter > Storage.',
   FixedDisk: 'Move the disk to shared storage.',
-  LocalSnapshot: 'Delete the snapshot, or use shared storage.',
+  LocalSnapshot: 'Use shared storage, or delete the snapshot if you no longer need it.',
   StorageUnavailable: 'Enable the storage on more nodes, or use shared storage.',
   NotReplicated: 'Replicate the guest to more nodes.',
   CpuIncompatible: 'Choose a CPU type that the other nodes support, and restart the VM.',
@@ -67,7 +67,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   HardToMigrate: 'The history shows what happened, and the wait ends by itself.',
   MovedBack: "Exclude the guest, or make that user's tool ignore which node a guest is on.",
   LeftLately: 'It may move back once those 24 hours are over.',
-  StorageFull: "Remove an unused disk whose data you no longer need, or free space on a target's storage.",
+  StorageFull: "Free space on a target's storage, or remove an unused disk whose data you no longer need.",
   NoGain: 'If that holds for every guest, you can accept the imbalance by raising the tolerance.',
 };
 

@@ -1,6 +1,7 @@
 import { descending } from '../../lib/collections.ts';
 import { countOf } from '../../lib/text/listing.ts';
 import type { ClusterView, HistoryView, PastMigration } from '../../presentation/cluster-view.ts';
+import { introduceUndo } from '../../presentation/guest-migrations.ts';
 import { findWayBack, type LastEvaluation } from '../../presentation/guest-since-migration.ts';
 import { describeEffect } from '../../presentation/history-totals.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
@@ -107,7 +108,7 @@ function HistoryItem({
           ))}
           {wayBack?.node && (
             <>
-              <p>To migrate it back, run this as root on {wayBack.node}:</p>
+              <p>{introduceUndo(entry, wayBack.node)}</p>
               <pre>{undo}</pre>
             </>
           )}

@@ -5,7 +5,7 @@ import { guestsOn, openScheduledSite } from '../../support/commands/scheduled-si
 
 const POOL = { name: 'pool', type: 'lvmthin', content: 'images', size: '800Gi', used: '400Gi' } as const;
 const DISK = { storage: 'pool', size: '32Gi' } as const;
-const REMEDY = /no size for its unused0, which may fill [^:]+: remove that disk/;
+const REMEDY = /no size for its unused0, which may fill [^:]+: check its size and migrate the guest yourself/;
 
 describe('a VM whose unused disk may fill the pools of the other nodes', () => {
   const labs = liveLabs();
@@ -28,6 +28,7 @@ describe('a VM whose unused disk may fill the pools of the other nodes', () => {
     it(`is named with that disk and its remedy by cslb ${line}`, async () => {
       expect(await printed(line))
         .to.match(REMEDY)
+        .and.not.match(/(?<!no longer need its data, )remove that disk/)
         .and.not.include('only copied with');
     });
   }

@@ -136,7 +136,7 @@ describe('cslb balance with a token that cannot bring back a container that pve2
       await clock.advance((DAY_MINUTES + 15) * 60_000);
       const { code, text } = await balance();
       expect([code, guestsOnTarget()], text).to.deep.equal([0, []]);
-      expect(text).to.contain('reboot the node, or run `cslb balance` once with --retry-nodes');
+      expect(text).to.contain('run `cslb balance` once with --retry-nodes, or reboot the node');
 
       control.allowStarts('pve2');
       if (way === '--accept-harm') {

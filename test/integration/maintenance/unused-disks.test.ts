@@ -206,8 +206,12 @@ describe('a VM whose moved disk of 400 GiB has left its original on a thin pool'
     await site.pass(15);
     expect(site.migrations).to.deep.equal([]);
     expect(site.condition('Stalled')?.status).to.equal('True');
-    expect(ready()).to.include('unused0, which may fill the storage of pve2, pve3: remove that disk');
-    expect(site.maintenance().preview?.blockers[0]?.message).to.include('remove that disk');
+    expect(ready()).to.include(
+      'unused0, which may fill the storage of pve2, pve3: check its size and migrate the guest yourself, or, if you no longer need its data, remove that disk',
+    );
+    expect(site.maintenance().preview?.blockers[0]?.message).to.include(
+      'if you no longer need its data, remove that disk',
+    );
     site.proxmox.control.moveGuest(100, 'pve2');
     await site.complete();
   });

@@ -31,7 +31,7 @@ describe('the explanation of why a guest stays', () => {
     [{ reason: 'LocalDisk', detail: 'it needs localDisks' }, 'db (104) stays on pve1: it needs localDisks.'],
     [
       { reason: 'StorageFull' },
-      "db (104) stays on pve1. No target node has space for its local disks. Remove an unused disk whose data you no longer need, or free space on a target's storage.",
+      "db (104) stays on pve1. No target node has space for its local disks. Free space on a target's storage, or remove an unused disk whose data you no longer need.",
     ],
     [
       { reason: 'NotReplicated' },

@@ -139,7 +139,11 @@ function checkControllers(node: KubernetesNode, leaving: readonly Pod[]): Explan
   if (!first) return undefined;
   const command = `kubectl delete pod --namespace ${first.namespace} ${first.name}`;
   const cause = `Pods without a controller are on ${describeNode(node)}.`;
-  return { cause, advice: `Delete them: ${nameAll(bare)} (\`${command}\`).`, stalled: true };
+  return {
+    cause,
+    advice: `Give them a controller, or delete them for good: ${nameAll(bare)} (\`${command}\`).`,
+    stalled: true,
+  };
 }
 
 /**

@@ -120,7 +120,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
           strategy,
         }).plan.skipped[0]?.reason;
       expect(reasonOf(UNUSED)).to.match(
-        /its unused0, which may fill storage zfs of pve\d: remove that disk, or check/,
+        /its unused0, which may fill storage zfs of pve\d: check its size .+, or, if you no longer need its data, remove that disk/,
       );
       expect(reasonOf(UNLIMITED)).to.include('its mp0, which may fill').and.not.include('remove');
       expect(reasonOf(disks(200)))

@@ -46,6 +46,15 @@ describe('kubectl cslb, asked about past migrations:', () => {
       expect(await output(line)).to.include("guest 104 was called 'vm-104', not 'mail'");
   });
 
+  it('undo says that the way back restarts a container, and says nothing of that for a VM', async () => {
+    put({ type: 'lxc' }, migrated({ type: 'lxc' }));
+    expect(await output('undo 104')).to.include(
+      'back, which restarts it, run this as root on pve2: pct migrate',
+    );
+    put({});
+    expect(await output('undo 104')).to.include(PLAIN_UNDO);
+  });
+
   it('undo names the third node to which a user has moved the guest', async () => {
     put({ node: 'pve3' });
     expect(await output('undo 104')).to.include(

@@ -150,9 +150,10 @@ describe('withHarmfulNodes', () => {
       expect(noGuestsReasons({ incidents })).to.have.lengthOf(count);
     });
 
+  const REBOOT = 'reboot the node (which stops its guests)';
   for (const [title, record, seconds, retryPhrase, remedy] of [
-    ['names only a reboot if there is no retry command', TWO, 0, undefined, 'reboot the node'],
-    ['names the retry command', TWO, 0, '`retry`', 'reboot the node, or run `retry`'],
+    ['names only a reboot if there is no retry command', TWO, 0, undefined, REBOOT],
+    ['names the retry command before the reboot', TWO, 0, '`retry`', `run \`retry\`, or ${REBOOT}`],
     [
       'says from when a reboot counts after a panic',
       WENT_DOWN,
@@ -160,7 +161,7 @@ describe('withHarmfulNodes', () => {
       undefined,
       `before ${timeAt(-1_800)}`,
     ],
-    ['names no time once any reboot counts after a panic', WENT_DOWN, -1_800, undefined, 'reboot the node'],
+    ['names no time once any reboot counts after a panic', WENT_DOWN, -1_800, undefined, REBOOT],
   ] as const)
     it(title, () => {
       const { cluster } = withHarmfulNodes(inventoryAt(seconds, { pve2: LONG_AGO }), record, retryPhrase);

@@ -244,9 +244,9 @@ describe('a node that has stranded a container, because the token may not start 
   });
 
   it('is told to use --retry-nodes only once that opens the node', () => {
-    expect(reasonAt(3_600, RECORD)).to.match(/reboot the node$/);
+    expect(reasonAt(3_600, RECORD)).to.match(/fixed, reboot the node \(which stops its guests\)$/);
     expect(reasonAt(WEEK, RECORD)).to.match(
-      /reboot the node, or run `cslb balance` once with --retry-nodes$/,
+      /fixed, run `cslb balance` once with --retry-nodes, or reboot the node/,
     );
   });
 

@@ -43,7 +43,7 @@ describe('a maintenance that drains a Kubernetes Node', () => {
     world.api.protectedPods.clear();
     await world.run(5 * MINUTE);
     expect(podNames(world.api)).to.include('by-hand');
-    expect(messageOf(world, 'Stalled')).to.include('Delete them: shop/by-hand');
+    expect(messageOf(world, 'Stalled')).to.include('or delete them for good: shop/by-hand');
     expect(rebooted(world)).to.deep.equal([]);
   });
 

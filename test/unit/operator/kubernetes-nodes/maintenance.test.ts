@@ -132,7 +132,7 @@ describe('a maintenance that shuts down a Kubernetes Node', () => {
   it('stalls until a user deletes a pod that has no controller', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'by-hand', 'worker-1', { owner: null });
-    await expectUntouched(world, 'Delete them: shop/by-hand');
+    await expectUntouched(world, 'or delete them for good: shop/by-hand');
     expect(messageOf(world, 'Stalled')).to.include('`kubectl delete pod --namespace shop by-hand`');
   });
 
