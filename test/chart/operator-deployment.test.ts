@@ -27,7 +27,7 @@ describe('the arguments in the operator chart', () => {
     });
   });
 
-  it('follow the values', async () => {
+  it('follow the values @extended', async () => {
     const read = await flags({
       watchNamespaces: ['a', 'b'],
       logLevel: 'debug',
@@ -47,13 +47,13 @@ describe('the arguments in the operator chart', () => {
     });
   });
 
-  it('turn off leader election and metrics', async () => {
+  it('turn off leader election and metrics @extended', async () => {
     const read = await flags({ leaderElection: { enabled: false }, metrics: { enabled: false } });
     expect(read.leaderElection).to.equal(undefined);
     expect(read.metricsAddress).to.equal(undefined);
   });
 
-  it('give releases of different names different Leases', async () => {
+  it('give releases of different names different Leases @extended', async () => {
     const leases = await Promise.all(
       ['one', 'two'].map(async (release) => {
         const { container } = await renderOperator({ release });

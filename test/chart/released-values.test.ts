@@ -12,7 +12,7 @@ for (const [chart, recorded] of Object.entries(readLastRelease().values)) {
       expect(code, stderr).to.equal(0);
     });
 
-    it("accepts them with --reuse-values, beside that release's defaults", async () => {
+    it("accepts them with --reuse-values, beside that release's defaults @extended", async () => {
       const { code, stderr } = await renderTogether(chart, titled, recorded.defaults);
       expect(code, stderr).to.equal(0);
     });

@@ -76,12 +76,12 @@ describe('a GitOps health check', () => {
   const clusterThat = (name: string, ready: string) =>
     lab.clusterWhen(name, `is ${ready}`, (cluster) => stateOf(cluster, 'Ready') === ready);
 
-  it('sees that no operator has reconciled them yet @core', async () => {
+  it('sees that no operator has reconciled them yet', async () => {
     expect(await judge(unseenPolicy)).to.deep.equal(UNSEEN);
     expect(await judge(unseenCluster)).to.deep.equal(UNSEEN);
   });
 
-  it('sees that a cluster is healthy @core', async () => {
+  it('sees that a cluster is healthy', async () => {
     expect(await judge(await clusterThat('calm', 'True Succeeded'))).to.deep.equal(IN_ORDER);
   });
 
@@ -102,7 +102,7 @@ describe('a GitOps health check', () => {
   ];
 
   for (const [index, [what, ready, spec, judgements = IN_ORDER]] of good.entries()) {
-    it(`sees that a policy is healthy when it is ${what}${index === 0 ? ' @core' : ''}`, async () => {
+    it(`sees that a policy is healthy when it is ${what}`, async () => {
       const name = `good-${index}`;
       await addPolicy(name, { cluster: 'calm', ...spec });
       expect(await judge(await policyThat(name, ready))).to.deep.equal(judgements);

@@ -1,3 +1,4 @@
+// @extended: It replaces the CRDs of a real API server.
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

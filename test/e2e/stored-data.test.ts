@@ -1,3 +1,4 @@
+// @extended: It runs the whole operator for each case.
 import { expect } from 'chai';
 import { conditionOf, stateOf } from '../support/lab/lab-objects.ts';
 import { editing } from '../support/released/edit-situation.ts';
@@ -22,7 +23,7 @@ async function passGate(lab: UpgradeLab): Promise<void> {
   await lab.kubectl('annotate', 'nmaint', 'kernel', `pve-cslb.io/pass-gate=${status?.gate?.id}`);
 }
 
-describe('an operator that finds what a release stored outside a status @extended', () => {
+describe('an operator that finds what a release stored outside a status', () => {
   const open = upgradeLabs();
   const stored = (file: string, namespace: string) =>
     readRecorded(BASE.name, `stored/${file}`).replaceAll(/\bproxmox\b/g, namespace);
@@ -132,7 +133,7 @@ describe('an operator that finds what a release stored outside a status @extende
 describe('an operator that finds an object in an old shape', () => {
   const open = upgradeLabs();
 
-  it('watches the guest in failingTargets[].downGuest, and stalls while that guest is down @extended', async () => {
+  it('watches the guest in failingTargets[].downGuest, and stalls while that guest is down', async () => {
     const failingTargets = [{ node: 'pve2', since: '2026-01-05T12:00:14Z', failures: 1, downGuest: 101 }];
     const lab = await open(
       readRelease('23be6e9'),
@@ -169,7 +170,7 @@ describe('an operator that finds an object in an old shape', () => {
     expect(lab.tasks()).to.deep.equal(['101 pve1 pve2 OK']);
   });
 
-  it('ignores a rule that no field manager owns, and says how to delete it @extended', async () => {
+  it('ignores a rule that no field manager owns, and says how to delete it', async () => {
     const rules = [{ name: 'removed', type: 'Pin', guests: { vmids: [101] }, nodes: ['pve4'] }];
     const managedFields = [
       {
@@ -201,7 +202,7 @@ describe('an operator that finds an object in an old shape', () => {
     );
   });
 
-  it('reboots the node in the annotation gated-nodes @extended', async () => {
+  it('reboots the node in the annotation gated-nodes', async () => {
     const lab = await open(
       readRelease('af43b06'),
       'gated',
@@ -217,7 +218,7 @@ describe('an operator that finds an object in an old shape', () => {
     expect(lab.reboots()).to.deep.equal(['pve3']);
   });
 
-  it('returns the guests in status.away without awayFrom to the rebooted node @extended', async () => {
+  it('returns the guests in status.away without awayFrom to the rebooted node', async () => {
     const lab = await open(
       readRelease('af43b06'),
       'gated',
@@ -234,7 +235,7 @@ describe('an operator that finds an object in an old shape', () => {
     expect([lab.reboots(), guestOf(lab, 301)?.node]).to.deep.equal([['pve3'], 'pve3']);
   });
 
-  it('finds a reboot by hand during a turn without status.turn, and does not repeat it @extended', async () => {
+  it('finds a reboot by hand during a turn without status.turn, and does not repeat it', async () => {
     const lab = await open(readRelease('3a1ffec'), 'gated');
     await lab.pass(2 * MINUTE);
     lab.simulator.control.reboot('pve3');

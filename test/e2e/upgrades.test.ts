@@ -148,22 +148,26 @@ for (const release of readReleases()) {
       },
     );
 
-    given('maintained', 'drains and reboots the node that a maintenance has left, and no other', async () => {
-      const { status } = await world.maintenance();
-      const left = (status?.nodes ?? []).filter(({ state }) => state !== 'Done');
-      await world.pass(30 * MINUTE, () => world.reboots().length > 0);
-      const guests = world.simulator.cluster.guests();
+    given(
+      'maintained',
+      'drains and reboots the node that a maintenance has left, and no other @extended',
+      async () => {
+        const { status } = await world.maintenance();
+        const left = (status?.nodes ?? []).filter(({ state }) => state !== 'Done');
+        await world.pass(30 * MINUTE, () => world.reboots().length > 0);
+        const guests = world.simulator.cluster.guests();
 
-      expect(left.map(({ state }) => state)).to.deep.equal(['Draining']);
-      expect(world.reboots()).to.deep.equal(left.map(({ name }) => name));
-      expect(guests.filter(({ node }) => left.some(({ name }) => name === node))).to.deep.equal([]);
+        expect(left.map(({ state }) => state)).to.deep.equal(['Draining']);
+        expect(world.reboots()).to.deep.equal(left.map(({ name }) => name));
+        expect(guests.filter(({ node }) => left.some(({ name }) => name === node))).to.deep.equal([]);
 
-      await world.pass(90 * MINUTE, () =>
-        world.simulator.cluster.guests().some(({ node }) => node === 'pve3'),
-      );
-      await world.pass(20 * MINUTE);
-      expect(stateOf(await world.maintenance(), 'Complete')).to.equal('True Complete');
-    });
+        await world.pass(90 * MINUTE, () =>
+          world.simulator.cluster.guests().some(({ node }) => node === 'pve3'),
+        );
+        await world.pass(20 * MINUTE);
+        expect(stateOf(await world.maintenance(), 'Complete')).to.equal('True Complete');
+      },
+    );
 
     given(
       'returning',

@@ -30,7 +30,7 @@ describe('the PveCluster of a node that goes offline', () => {
     await world.passMinutes(5);
   }
 
-  it('names a failed node in Ready and in one Warning, even across a restart, and reports its return @core', async () => {
+  it('names a failed node in Ready and in one Warning, even across a restart, and reports its return', async () => {
     const world = await open();
     await change(world, 'setNodeOffline');
     world.killOperator();

@@ -7,8 +7,8 @@ import { ADVICE_BY_REASON } from '../support/advice/reason-table.ts';
 
 /** The reasons whose first situation `npm test` runs. They are cheap, and users meet them most. */
 const CORE_REASONS: readonly Reason[] = [
-  ...(['Suspended', 'DryRun', 'AwaitingApproval', 'OutsideWindow', 'StrategyExhausted'] as const),
-  ...(['CertificateUntrusted', 'Forbidden', 'GuestsLeft', 'AtGate'] as const),
+  ...(['Suspended', 'DryRun', 'AwaitingApproval', 'OutsideWindow'] as const),
+  ...(['Forbidden', 'GuestsLeft'] as const),
 ];
 
 describe('followed advice', () => {

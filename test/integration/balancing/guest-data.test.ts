@@ -206,7 +206,7 @@ describe('a container with a shared bind mount', () => {
     '/mnt/pve/nas2': 'pve3',
   };
   for (const [path, target] of Object.entries(TARGETS)) {
-    it(`of ${path} goes to ${target} if pve3 lacks the storages at /mnt/pve/nas and /srv/films${path === '/mnt/pve/nas' ? ' @core' : ''}`, async () => {
+    it(`of ${path} goes to ${target} if pve3 lacks the storages at /mnt/pve/nas and /srv/films`, async () => {
       const site = await withMount(path);
       site.operate({ migration: { containers: 'Restart', ignoreTies: ['HostResource', 'Snippet'] } });
       await site.pass(12);
@@ -256,7 +256,7 @@ describe('a container with a pending change', () => {
   }
 
   const BLOCKS: Readonly<Record<string, readonly [Traits, string]>> = {
-    'adds a bind mount @core': [{ pending: BIND }, 'its mp0 (/tank/media) is local'],
+    'adds a bind mount': [{ pending: BIND }, 'its mp0 (/tank/media) is local'],
     'adds a device': [{ pending: { dev0: '/dev/ttyUSB0' } }, 'devices of its node: dev0'],
     'needs a bridge of its node': [{ pending: { net0: 'name=eth0,bridge=vmbr1' } }, 'vmbr1'],
     'adds a local volume': [{ pending: { mp0: 'zfs:8,mp=/a' } }, 'local storage'],

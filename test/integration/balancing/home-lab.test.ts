@@ -24,7 +24,7 @@ const controlPlane = (vmid: number, host: number, gib = 3, more = {}) =>
 describe('the whole operator in a home lab', () => {
   const start = balancedClusters();
 
-  it('balances with another guest than the lightest, which is a control-plane VM @core', async () => {
+  it('balances with another guest than the lightest, which is a control-plane VM', async () => {
     const guests = [1, 2, 3].map((host) => controlPlane(100 + host, host));
     const workers = [using(111, 1, 14), using(112, 2, 13), using(113, 3, 11)];
     const world = await start(lab([...guests, ...workers, using(120, 1, 5)]), { strategy: 'Cslb' });

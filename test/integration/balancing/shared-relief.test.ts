@@ -11,7 +11,7 @@ const CURABLE = fullCluster({ vmGib: 4 });
 describe('the whole operator with Cslb on full nodes, of which one is out of CPU', () => {
   const start = balancedClusters();
 
-  it('proposes an exchange as a plan of Cslb, and executes it once approved, even after a restart @core', async () => {
+  it('proposes an exchange as a plan of Cslb, and executes it once approved, even after a restart', async () => {
     const world = await start(CURABLE, { ...CSLB, mode: 'Approve' });
     await world.pass(MINUTE_MS);
     const { plan, imbalance, nodes } = world.status();

@@ -53,7 +53,7 @@ describe('a plain snapshot', () => {
     });
   }
 
-  it("keeps another tool's mark in a guest's notes, but not the notes @core", async () => {
+  it("keeps another tool's mark in a guest's notes, but not the notes", async () => {
     const config = { description: 'The password is PRIVATE. Managed by Terraform.' };
     const guests = [100, 101, 102].map((vmid) => vm(vmid, 'pve1', 16, { config }));
     const { env } = await labs.start({

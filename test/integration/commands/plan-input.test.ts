@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

@@ -204,7 +204,7 @@ describe("a change of the cluster's CA or endpoints", () => {
     });
   }
 
-  it('stalls after a new key, and keeps the stop at harm once it is confirmed as the same cluster @core', async () => {
+  it('stalls after a new key, and keeps the stop at harm once it is confirmed as the same cluster', async () => {
     const world = await stoppedAtHarm();
     const records = world.records();
     await world.rotateCa();

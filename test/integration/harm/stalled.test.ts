@@ -37,11 +37,8 @@ describe('an operator that a harmed guest has stalled', () => {
 
   const memoryOfPve1 = (world: HarmWorld) => Number.parseFloat(world.policy().nodes?.[0]?.memory ?? '');
 
-  for (const [strategy, tier] of [
-    ['Optimize', ''],
-    ['Cslb', ' @extended'],
-  ])
-    it(`keeps the loads of a policy with ${strategy} current, shows no planned migration, and says each fact once${tier}`, async () => {
+  for (const strategy of ['Optimize', 'Cslb'])
+    it(`keeps the loads of a policy with ${strategy} current, shows no planned migration, and says each fact once @extended`, async () => {
       const world = await openStalledPolicy({ strategy });
       const { nodes = [], conditions } = world.policy();
       const migrationCount = world.migrations().length;

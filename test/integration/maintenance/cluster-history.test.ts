@@ -17,7 +17,7 @@ describe("a PveCluster's history", function () {
   this.timeout(120_000);
   const openSite = historySites();
 
-  it('outlives a drain and a restart, so that history, why and undo know its migration @core', async () => {
+  it('outlives a drain and a restart, so that history, why and undo know its migration', async () => {
     const site = await openSite(ONE_GUEST);
     await site.complete('repair', DRAIN);
     site.removeMaintenance('repair');

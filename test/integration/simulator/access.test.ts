@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 
 import type { UserDocument } from '../../../simulator/scenario/document.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';

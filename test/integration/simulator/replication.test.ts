@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { container, HA, ON_ZFS, ordinaryCluster } from '../../support/maintenance/ordinary-clusters.ts';

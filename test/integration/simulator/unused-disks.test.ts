@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { withOldDisk } from '../../support/maintenance/old-storage.ts';
 import { pveGet, pvePost, pveRequest } from '../../support/simulator/pve-request.ts';

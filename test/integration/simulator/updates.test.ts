@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
 

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import { FAMILIES, findFamily } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import { evaluatePlan, type OracleMigration, type Verdict } from '../../../bench/planner/oracle/verdict.ts';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import type { IncomingHttpHeaders } from 'node:http';
 import { expect } from 'chai';
 import { createAccounts } from '../../../simulator/access/accounts.ts';

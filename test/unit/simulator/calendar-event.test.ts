@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { parseCalendarEvent } from '../../../simulator/scenario/calendar-event.ts';
 import { cadenceOf } from '../../../src/proxmox/guests/ties/job-cadence.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { turnOff, turnOn } from '../../../simulator/nodes/power.ts';
 import { healthChecks, type MuteOptions, muteCheck } from '../../../simulator/world/ceph-health.ts';

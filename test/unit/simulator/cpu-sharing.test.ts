@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import type { NodeDocument } from '../../../simulator/scenario/document.ts';
 import { createWorld } from '../../support/simulator/scenarios.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { setRequestedState } from '../../../simulator/ha/requests.ts';
 import { actAsUser } from '../../../simulator/ha/user-actions.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { countViolations } from '../../../simulator/judge/rule-violations.ts';
 import type { JudgeDocument } from '../../../simulator/scenario/document.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import type { ScenarioDocument, StorageDocument } from '../../../simulator/scenario/document.ts';
 import type { DiskDocument, GuestDocument } from '../../../simulator/scenario/guest-document.ts';

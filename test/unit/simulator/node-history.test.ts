@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { GIB } from '../../../src/lib/bytes.ts';
 import { createWorld } from '../../support/simulator/scenarios.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { type Caller, createPermissions } from '../../../simulator/access/permissions.ts';
 import { createUserConfig } from '../../../simulator/access/user-config.ts';

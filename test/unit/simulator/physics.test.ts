@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { startBackup } from '../../../simulator/guests/backup.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { startPowerCycle, turnOff, turnOn } from '../../../simulator/nodes/power.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';

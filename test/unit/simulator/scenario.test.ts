@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import { createScenario, parseScenario } from '../../../simulator/scenario/read-document.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';

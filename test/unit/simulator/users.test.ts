@@ -1,3 +1,4 @@
+// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { systemClock } from '../../../src/lib/clock.ts';

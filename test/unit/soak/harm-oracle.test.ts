@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { pvePost } from '../../support/simulator/pve-request.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import type { TaskView } from '../../../simulator/cluster-view.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';

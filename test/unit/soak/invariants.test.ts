@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import type { TaskView } from '../../../simulator/cluster-view.ts';
 import type { HistoryEntry } from '../../../src/api/generated/balance-policy.ts';

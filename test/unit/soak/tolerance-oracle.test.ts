@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import type { GuestView, NodeView, TaskView } from '../../../simulator/cluster-view.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import { BACKUP_TIME } from '../../../../bench/sites/draw/site.ts';
 import { runBackupJob } from '../../../../bench/sites/play/backup-job.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import { drawCluster } from '../../../../bench/sites/draw/draw-cluster.ts';
 import { drawSite, SITE_SEEDS } from '../../../../bench/sites/draw/draw-site.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

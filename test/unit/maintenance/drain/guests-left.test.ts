@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { HOUR, MINUTE } from '../../../support/maintenance/recovery-world.ts';
 import { guestsOn } from '../../../support/policies/maintenance-assertions.ts';

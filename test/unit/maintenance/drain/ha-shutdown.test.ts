@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { HaOnReboot } from '../../../../src/proxmox/nodes/shutdown-impact.ts';
 import { rebooted } from '../../../support/policies/maintenance-assertions.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { RETRY_NODES } from '../../../../src/api/resource.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { assessLock, unlockCommands } from '../../../../src/maintenance/hold/foreign-lock.ts';
 import { describeLock } from '../../../../src/proxmox/nodes/reboot-lock.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { expectCleanEnd, MINUTE, outdatedWorld } from '../../../support/maintenance/recovery-world.ts';
 import { scrapeWorld } from '../../../support/prometheus/world-scrape.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { parseLoadSeries } from '../../../../src/policy/status/load-series.ts';
 import { loadReading, loadSeriesOf, START_MS } from '../../../support/policies/load-readings.ts';

@@ -1,3 +1,4 @@
+// @extended: It tests a tool, and not the product.
 import { expect } from 'chai';
 import { progressMessages } from '../../../../scripts/demo/output/progress-messages.ts';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
