@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// The command `playground`, which gives the playground's simulated cluster a bad day. It passes its arguments to the
-// socket that lies beside its link, where scripts/demo/bad-day.ts answers.
+// The commands `playground` and `ha-manager`, which give the simulated cluster a bad day. Each passes its arguments to
+// the socket that lies beside its link, where scripts/demo/bad-day.ts answers.
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Simulator } from '../../simulator/simulator.ts';
 
-/** Carries out the command `playground`, with which a user practises repairs. */
+/** Carries out the commands `playground` and `ha-manager`, with which a user practises repairs. */
 
 type BadDayCluster = Pick<Simulator, 'cluster' | 'control'>;
 
@@ -13,19 +13,22 @@ interface Answer {
 
 export const BAD_DAY_COMMANDS = `  playground off NODE        cuts a node's power
   playground on NODE         switches it on again
-  playground fail-migration  makes the next migration fail`;
+  playground fail-migration  makes the next migration fail
+  ha-manager crm-command node-maintenance enable NODE
+                             begins HA's maintenance mode, and \`disable\` ends it`;
 
 const USAGE = `Usage:\n${BAD_DAY_COMMANDS}`;
 
 export function runBadDayCommand({ cluster, control }: BadDayCluster, args: readonly string[]): Answer {
-  const [command, name, ...rest] = args;
+  const [command] = args;
   if (command === '--help') return { exitCode: 0, text: USAGE };
-  if (command === 'fail-migration' && name === undefined) {
+  if (command === 'fail-migration' && args.length === 1) {
     control.failNextMigration('AnyGuest', 'migration aborted', 'Connection reset by peer');
     return { exitCode: 0, text: 'The next migration will fail.' };
   }
-  if ((command !== 'off' && command !== 'on') || name === undefined || rest.length > 0)
-    return { exitCode: 2, text: USAGE };
+  const [, change, name] =
+    /^(off|on|crm-command node-maintenance (?:enable|disable)) (\S+)$/.exec(args.join(' ')) ?? [];
+  if (change === undefined || name === undefined) return { exitCode: 2, text: USAGE };
   const nodes = cluster.nodes();
   const node = nodes.find((each) => each.name === name);
   if (!node)
@@ -33,6 +36,11 @@ export function runBadDayCommand({ cluster, control }: BadDayCluster, args: read
       exitCode: 2,
       text: `There is no node '${name}': choose one of ${nodes.map((each) => each.name).join(', ')}.`,
     };
+  if (command === 'crm-command') {
+    const begins = change.endsWith('enable');
+    control.setMaintenance(name, begins);
+    return { exitCode: 0, text: `${name} ${begins ? 'enters' : 'leaves'} maintenance mode.` };
+  }
   if (node.online === (command === 'on')) return { exitCode: 0, text: `${name} is already ${command}.` };
   if (command === 'on') control.setNodeOnline(name);
   else control.setNodeOffline(name);

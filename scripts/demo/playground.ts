@@ -75,12 +75,14 @@ async function startProxmox(): Promise<Simulator> {
 }
 
 async function linkPrograms(directory: string): Promise<void> {
+  const badDayScript = fileURLToPath(new URL('../playground.mjs', import.meta.url));
   const programs = {
     kubectl: join(await ensureControlPlane(process.env), 'kubectl'),
     helm: await helmPath(),
     cslb: CSLB_SCRIPT,
     'kubectl-cslb': CSLB_SCRIPT,
-    playground: fileURLToPath(new URL('../playground.mjs', import.meta.url)),
+    playground: badDayScript,
+    'ha-manager': badDayScript,
   };
   await mkdir(directory);
   for (const [name, target] of Object.entries(programs)) await symlink(target, join(directory, name));

@@ -41,7 +41,20 @@ describe('the command `playground`', () => {
     expect(moved.map(({ vmid }) => vmid)).to.deep.equal([102]);
   });
 
+  it("begins and ends HA's maintenance mode with the arguments of ha-manager", async () => {
+    const nodesInMode = () =>
+      simulator.cluster.nodes().flatMap(({ name, haState }) => (haState === 'maintenance' ? name : []));
+    expect(run('crm-command node-maintenance enable pve3').exitCode).to.equal(0);
+    await clock.advance(30_000);
+    expect([nodesInMode(), offlineNodes()]).to.deep.equal([['pve3'], []]);
+    run('crm-command node-maintenance disable pve3');
+    await clock.advance(30_000);
+    expect(nodesInMode()).to.deep.equal([]);
+  });
+
   for (const [line, answer] of [
+    ['crm-command node-maintenance enable pve9', 'choose one of pve1, pve2, pve3'],
+    ['crm-command node-maintenance pve1', 'Usage'],
     ['off pve9', 'choose one of pve1, pve2, pve3'],
     ['off', 'Usage'],
     ['off pve1 pve2', 'Usage'],
