@@ -15,8 +15,7 @@ export const REMEDIES = {
   FixCluster: 'Fix the cluster first.',
   LetHaMigrate: `Let HA move them during the reboot: ${shutdownPolicyCommand('migrate')}.`,
   LetHaFreeze: `Let HA stop them for the reboot: ${shutdownPolicyCommand('conditional')}.`,
-  UseHaMaintenance:
-    "First move the node's stopped guests and its guests without HA away. The next preview then has the command that lets HA move the others.",
+  UseHaMaintenance: "Put the node into HA's maintenance mode, or turn the guests' failback off.",
   FreeCapacity:
     'Shut guests down. If only `relieveAbove` is in the way, accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
   ActOnGuests: 'Remove the cause, or move these guests yourself.',

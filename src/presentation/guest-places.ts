@@ -42,8 +42,9 @@ export function describePlaces(
   if (away.length + failures.length > 0)
     return [...describeAwayGuests(seenGuests), ...describeAwayGuests(unseenGuests, 'Migrated'), ...failures];
   const returned = atHome.filter(({ hasMigrated }) => hasMigrated);
-  // Beside a harmed guest, these sentences would sound like a success.
-  if (returned.length === 0 || isStalledByHarm(status)) return [];
+  const hasLeftGuestsAway = status.nodes?.some(({ state, guestsLeft }) => state === 'Done' && guestsLeft);
+  // Beside a harmed guest, or one that HA has left away, these sentences would sound like a success.
+  if (returned.length === 0 || isStalledByHarm(status) || hasLeftGuestsAway) return [];
   return returned.every(({ isSeen }) => isSeen)
     ? ['Every guest that was migrated is back on its node.']
     : ['Every guest that was migrated away has been migrated back.'];

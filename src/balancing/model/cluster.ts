@@ -4,7 +4,7 @@ import type { CpuHistory } from './cpu-history.ts';
 import type { ExaminedGuest, GuestExamination } from './guest-examination.ts';
 import type { GuestVisibility } from './guest-visibility.ts';
 import type { HiddenMemory } from './hidden-memory.ts';
-import type { ClusterHa, HaService } from './high-availability.ts';
+import type { ClusterHa, HaService, MaintenanceMode } from './high-availability.ts';
 
 /**
  * The model of a Proxmox cluster that all planning uses. It is plain data. Its producers
@@ -13,7 +13,7 @@ import type { ClusterHa, HaService } from './high-availability.ts';
 
 export type GuestType = 'qemu' | 'lxc';
 
-interface NodeBase {
+interface NodeBase extends MaintenanceMode {
   readonly name: string;
   readonly uptimeSeconds: number;
   /** Why the node is temporarily not a migration target, as a phrase that follows the node's name. */
@@ -79,15 +79,15 @@ export interface UnavailableNode extends NodeBase {
   readonly detail: string;
   /** Whether the stats of an `Unknown` node are unreadable or stale. */
   readonly statsProblem?: 'Unread' | 'Stale';
-  /** Whether an admin enabled HA maintenance mode for the node. If so, the mode survives a reboot. */
-  readonly byRequest?: boolean;
+  /** Set for a node that has guests and is in an admin's maintenance mode, because a drain may empty it. */
+  readonly stats?: NodeStats;
 }
 
 export type ClusterNode = OnlineNode | UnavailableNode;
 
 /** Whether an admin has put the node into HA's maintenance mode. That mode lasts until an admin ends it. */
 export function isInRequestedMaintenance(node: ClusterNode | undefined): boolean {
-  return node?.availability === 'Maintenance' && node.byRequest === true;
+  return node?.byRequest === true;
 }
 
 export interface NodeStats {
@@ -344,7 +344,7 @@ export function onlineNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly OnlineN
 
 /** Whether the node runs guests and HA may start more there, whether or not its stats are known. */
 export function isUp(node: ClusterNode | undefined): boolean {
-  return node?.availability === 'Online' || node?.availability === 'Unknown';
+  return (node?.availability === 'Online' && !node.byRequest) || node?.availability === 'Unknown';
 }
 
 /** Whether Proxmox lists the guest, even if its entry cannot be read. */

@@ -17,11 +17,23 @@ export interface HaService {
   readonly maxRelocate?: number;
   /** The node from which HA has taken the guest for a maintenance or a shutdown, and to which HA will return it. */
   readonly maintenanceNode?: string;
+  /** The node to which HA is moving the guest. */
+  readonly target?: string;
+  /** Set if HA's last attempts at that move have failed. It repeats them forever. */
+  readonly isMoveFailing?: true;
   /**
    * A phrase that names the part of the HA configuration that could not be read. If it is set, it is unknown
    * which nodes HA allows for the guest.
    */
   readonly fault: string | undefined;
+}
+
+/** What a node has to do with HA's maintenance mode. */
+export interface MaintenanceMode {
+  /** Whether an admin enabled that mode for the node. If so, the mode survives a reboot. */
+  readonly byRequest?: boolean;
+  /** Set until HA has moved its guests off such a node, and their targets' statistics include them. */
+  readonly isHaMoving?: true;
 }
 
 /** Returns the guest's HA service ID, such as `vm:101` or `ct:102`. */

@@ -18,6 +18,11 @@ export interface Placement {
   readonly movesProxlbGroups?: boolean;
   /** Globs of the nodes that all guests should leave. */
   readonly drainNodes: readonly string[];
+  /**
+   * When guests leave a drained node that is in HA's maintenance mode. By default, they wait until HA has moved its
+   * own. `AtOnce` is for a preview, which shows what they will need then.
+   */
+  readonly leavesNodeInMode?: 'Never' | 'AtOnce';
   /** Whether stopped guests may stay on a drained node, as they do if the node only reboots. */
   readonly leavesStoppedGuests?: boolean;
   /** Set if the tied guests of a drained node come home after its reboot, except the VMIDs that could not return. */

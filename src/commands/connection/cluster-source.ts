@@ -21,6 +21,7 @@ import {
   withSetUpCluster,
 } from '../files/set-up.ts';
 import type { OptionTable, OptionValues } from '../option-table.ts';
+import { placeArguments } from '../state/place-options.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
 import { CONNECTION_OPTIONS, namesCluster } from './connection-options.ts';
@@ -91,7 +92,7 @@ export async function clusterSource(
     throw usageError(`--snapshot and --${live} exclude each other: give only one of them.`);
   }
   rejectSharedStdin(options);
-  return { ...setUp, snapshot, policy };
+  return { ...setUp, snapshot, policy, placeArgs: placeArguments(options) };
 }
 
 /** @throws OperatorError `Usage` */
@@ -131,7 +132,7 @@ export async function readPolicyOptions(
  */
 export function withPolicy(
   cluster: LoadedCluster,
-  { configuredPolicy, configuredSources, policySource }: SetUp,
+  { configuredPolicy, configuredSources, policySource, placeArgs }: SetUp & Pick<LoadedCluster, 'placeArgs'>,
   options: PolicyOptions,
 ): LoadedCluster {
   const given = options.policy ?? configuredPolicy;
@@ -145,6 +146,7 @@ export function withPolicy(
     ...cluster,
     policy,
     policySource,
+    placeArgs,
     terms: readingTerms(sources ?? { hasPolicy: false }),
   };
 }

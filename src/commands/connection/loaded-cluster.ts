@@ -95,6 +95,8 @@ export interface LoadedCluster {
   assumed(): string | undefined;
   /** Returns notes about data that the credentials may not read. */
   unseen(): readonly string[];
+  /** The arguments with which a printed command reaches the same cluster. */
+  readonly placeArgs?: readonly string[] | undefined;
   /** How advice names settings. The default is the spelling of a policy. */
   readonly terms?: SettingTerms;
   /** Finds the guests that this machine may be. A snapshot has none. */

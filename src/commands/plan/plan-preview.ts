@@ -6,12 +6,14 @@ import { assessMovability, type Movability } from '../../balancing/diagnostics/m
 import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { withNodesInMode } from '../../balancing/model/maintenance-mode.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import { adviseOnTools } from '../../balancing/model/tool-ties.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { describeGuestsInMode } from '../../maintenance/state/maintenance-mode.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
@@ -27,7 +29,7 @@ import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/status/placement-messages.ts';
 import { describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
-import type { Examinations, LoadedCluster } from '../connection/loaded-cluster.ts';
+import { type Examinations, type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 import { withOwnContainers } from '../maintenance/own-guest.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
@@ -237,13 +239,11 @@ function doubtsAbout(
   ]);
 }
 
-function notesOnInput(
-  plan: Plan,
-  { inventory, unseen, assumed, hasExamination }: LoadedCluster,
-  listed: Plan['problems'],
-): readonly string[] {
+function notesOnInput(plan: Plan, loaded: LoadedCluster, listed: Plan['problems']): readonly string[] {
+  const { inventory, unseen, assumed, hasExamination, placeArgs } = loaded;
   const { cluster, quorate } = inventory;
-  const absent = cluster.nodes.flatMap((node) =>
+  const settings = settingsOf(loaded);
+  const absent = withNodesInMode(cluster, settings).nodes.flatMap((node) =>
     node.availability === 'Online' ? [] : [`${node.name} takes no part: ${node.detail}.`],
   );
   const unreadable = cluster.unreadable.map(({ vmid, detail }) => `Guest ${vmid} is left alone: ${detail}.`);
@@ -256,6 +256,7 @@ function notesOnInput(
     !quorate && NO_QUORUM,
     inventory.bulkShutdown && describeWait(bulkShutdownWait(inventory.bulkShutdown)),
     ...shortened(absent, 'more nodes take no part.'),
+    ...describeGuestsInMode({ cluster, settings }, 'cslb', placeArgs),
     ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
     assumed(),
     unexamined.length > 0 &&

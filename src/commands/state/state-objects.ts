@@ -7,13 +7,14 @@ import { type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { describeGuestsInMode } from '../../maintenance/state/maintenance-mode.ts';
 import { withPastWork } from '../../maintenance/status/owner-histories.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
 import { balancedStatus, planStatusFields } from '../../policy/status/plan-status.ts';
 import type { VisibleObjects } from '../../presentation/cluster-facts.ts';
 import { reportContents } from '../../resources/report-contents.ts';
 import { formatVmidRange } from '../../resources/report-coverage.ts';
-import type { LoadedCluster } from '../connection/loaded-cluster.ts';
+import { type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 import { parseMaintenance } from '../maintenance/local/filed-maintenance.ts';
 import type { StoredState } from './run-record.ts';
 import { acceptCommand, balanceCommand } from './run-watch.ts';
@@ -84,9 +85,13 @@ export function withPresentLoads(filed: FiledCluster, measured: Plan, now: numbe
     ...loads,
     lastEvaluationTime: formatTime(filed.cluster.inventory.proxmoxTime),
   };
+  const subject = { cluster: filed.cluster.inventory.cluster, settings: settingsOf(filed.cluster) };
+  const warnings = describeGuestsInMode(subject, 'cslb', filed.args);
+  const findings = warnings.length > 0 && { warnings };
   if (!holdsStill(filed, measured))
     return {
       ...status,
+      ...(findings && { evaluation: { result: measured.result.kind, ...findings } }),
       activity: 'Idle',
       conditions: withConditions([], presentConditions(filed, measured), 0, now),
     };
@@ -98,7 +103,7 @@ export function withPresentLoads(filed: FiledCluster, measured: Plan, now: numbe
     ),
     ...(plan && { plan }),
     // The views would add the operator's advice to the other findings, which `Ready` has in the command's terms.
-    ...(evaluation && { evaluation: { result: evaluation.result } }),
+    ...(evaluation && { evaluation: { result: evaluation.result, ...findings } }),
   };
 }
 

@@ -34,6 +34,7 @@ import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import type { HeldNode } from '../state/held-nodes.ts';
+import { explainFailingMove } from '../state/maintenance-mode.ts';
 import { asStalled } from '../state/stall.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 
@@ -274,6 +275,15 @@ export function describeMaintenanceMode(node: ClusterNode | undefined): string |
   return `No guest returns to ${node.name} while it is in HA's maintenance mode. To end that mode: ${maintenanceModeCommand('disable', node.name)}.`;
 }
 
+/** Says when to end HA's maintenance mode. A drain that outlasted the mode would move HA's returning guests away again. */
+export function describeOrderOfEnds({ node, cluster, spec }: NodeInCluster): string | undefined {
+  if (!isInRequestedMaintenance(cluster.nodes.find(({ name }) => name === node))) return undefined;
+  const order = rebootsNodes(spec.action)
+    ? 'End it after the reboot'
+    : 'First end the drain and ask for the return, and then end that mode';
+  return `No guest returns to ${node} while it is in HA's maintenance mode. ${order}: ${maintenanceModeCommand('disable', node)}.`;
+}
+
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
 function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: NodeInCluster) {
   return cluster.nodes
@@ -308,8 +318,15 @@ function recentlyBootedNodes({ node, cluster }: RebootPreconditions): Found {
   };
 }
 
-function busyHa({ cluster: { guests, ha } }: RebootPreconditions): Found {
+function busyHa({ node, cluster: { guests, ha, nodes } }: RebootPreconditions): Found {
+  // On a node in HA's maintenance mode, a failing move is reported as the reason why its guest stays.
+  const isInMode = isInRequestedMaintenance(nodes.find(({ name }) => name === node));
   const haGuests = guests.filter((guest) => guest.ha !== undefined);
+  const failingGuest = haGuests.find((guest) => guest.ha?.isMoveFailing);
+  if (failingGuest)
+    return (
+      !(isInMode && failingGuest.node === node) && { ...explainFailingMove(failingGuest), stalled: true }
+    );
   // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
   const busyGuests = haGuests
     .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
@@ -353,7 +370,7 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
     wouldStart.length > 0 &&
       `The reboot of ${node} starts guests that are stopped now: ${nameGuests(wouldStart)}.`,
     describeStayingTemplates(preconditions),
-    describeMaintenanceMode(cluster.nodes.find(({ name }) => name === node)),
+    describeOrderOfEnds(preconditions),
     offNodes.length > 0 && `May be off: ${abbreviateList(offNodes.map(({ name }) => name))}.`,
     ...outage.notes.map(describeFinding),
     firstGuest &&

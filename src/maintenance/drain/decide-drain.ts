@@ -11,6 +11,7 @@ import { adviseRemedy } from '../state/advice.ts';
 import type { PreRebootFacts } from '../state/before-reboot.ts';
 import type { HomeWays } from '../state/ha-advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
+import { namesNodeAlone } from '../state/maintenance-mode.ts';
 import type { LeavingGuest } from '../state/stuck-guests.ts';
 import { withGuessAdvice } from './guessed-disks.ts';
 import { waysAroundShutdown, withWaysFromHome } from './ha-ways-out.ts';
@@ -53,7 +54,12 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   const { node, spec, survey } = question;
   const { ownGuests = [] } = survey;
   const ownVmids = ownGuests.map(({ vmid }) => vmid);
-  const roundTrip = { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) };
+  const settings = leavingInPlace(question.settings, ownContainers(ownGuests));
+  const placement = { ...settings.placement, leavesNodeInMode: 'Never' } as const;
+  const roundTrip = {
+    ...question,
+    settings: namesNodeAlone(spec, node) ? settings : { ...settings, placement },
+  };
   const roundTripPlan = await planWithKubernetes(roundTrip, source, ownVmids);
   const oneWay = findOneWayGuests(node, roundTripPlan);
   const finalQuestion = oneWay ? withOneWayTies(roundTrip, oneWay.vmids) : roundTrip;

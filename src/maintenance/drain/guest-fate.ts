@@ -22,6 +22,8 @@ import { present } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { adviseOnBlock } from '../../policy/impasse/block-remedies.ts';
 import { lostTarget } from '../moves/failed-targets.ts';
+import type { MaintenanceProgram } from '../state/advice.ts';
+import { explainFailingMove, haStopCommand, namesNodeAlone } from '../state/maintenance-mode.ts';
 import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
 import { ignoring, tiesToBreak } from './tie-consent.ts';
 
@@ -49,6 +51,7 @@ export interface Stay {
 export interface FateScope extends ConsentScope {
   /** The nodes that the maintenance's own reboots have made worse. */
   readonly degradedNodes: readonly string[];
+  readonly program?: MaintenanceProgram;
 }
 
 /** @param skipped Why the plan does not move the guest. */
@@ -58,6 +61,8 @@ export function fateOf(
   scope: FateScope,
 ): Fate {
   const mobility = mobilityOf(guest, scope.index, horizonOf(scope.spec));
+  const modeStay = stayInMaintenanceMode(guest, mobility, scope);
+  if (modeStay) return { kind: 'Stays', stay: modeStay };
   const lacksRoom = isAboutCapacity(skipped.block);
   const lacksTarget = lacksRoom || mobility.nature === 'Lasting' || mobility.nature === 'Capacity';
   const lostNode = lacksTarget ? lostTarget(guest, scope.index, scope.degradedNodes) : undefined;
@@ -99,6 +104,32 @@ export function fateOf(
       return { kind: 'LeftToHa' };
     }
   }
+}
+
+/** Says why HA's maintenance mode keeps a guest on its node, if it does. */
+function stayInMaintenanceMode(guest: Guest, mobility: Mobility, scope: FateScope): Stay | undefined {
+  const { index, spec, program = 'cslb' } = scope;
+  const node = index.node(guest.node);
+  if (!node?.byRequest) return undefined;
+  const { name, isHaMoving } = node;
+  if (guest.ha?.isMoveFailing) {
+    const { cause, advice } = explainFailingMove(guest);
+    return stayFor(['ActOnGuests'], asPhrase(`${cause} ${advice}`));
+  }
+  const waitsForHa = stayFor(['Wait'], `HA first moves its own guests off ${name}, for its maintenance mode`);
+  if (guest.ha && isHaMoving) return waitsForHa;
+  if (!namesNodeAlone(spec, name)) {
+    const phrase = `only a maintenance of ${name} alone empties it in HA's maintenance mode, such as \`${program} drain ${name}\``;
+    return stayFor(['ActOnGuests'], phrase);
+  }
+  if (node.availability !== 'Online') return isHaMoving ? waitsForHa : stayFor(['Wait'], node.detail);
+  if (!guest.ha || mobility.nature === 'Free' || mobility.nature === 'Passing') return undefined;
+  // In this mode, HA lets no shutdown finish while it has a started guest on the node, whatever the shutdown policy is.
+  if (guest.status !== 'stopped') {
+    const phrase = `HA has no other node for it, as ${mobility.reason}; change that, or stop the guest: ${haStopCommand(guest)}`;
+    return stayFor(['ActOnGuests'], phrase);
+  }
+  return mobility.nature === 'LeftToHa' ? stayFor(['ActOnGuests'], mobility.reason) : undefined;
 }
 
 /** A guest that runs on a disabled or deleted storage cannot move, and would stay down after a shutdown. */

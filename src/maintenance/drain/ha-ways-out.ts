@@ -56,7 +56,6 @@ function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests): Home
     reboots,
     haOnReboot,
     canHaMove: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit),
-    hasOnlyStartedHaGuests: guestsOn(question, before.cluster).every(({ ha }) => ha?.state === 'started'),
     helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined),
     failingBack,
     needsShutdown: shortage.staying.length > 0,

@@ -1,9 +1,9 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
-import { maintenanceModeCommand, needsPerson, type Remedy } from '../../api/remedies.ts';
+import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import { withHiddenMemoryMoved } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { type Cluster, type Guest, isInRequestedMaintenance } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
@@ -103,6 +103,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     haOnReboot: survey.impact.haOnReboot,
     index: after,
     degradedNodes: survey.degradedNodes,
+    program: survey.program,
   };
   const skippedGuests = indexBy(plan.skipped, ({ vmid }) => vmid);
   const defaultSkip = {
@@ -124,7 +125,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   for (const { guest, fate } of fates) {
     const { vmid, name } = guest;
     const stay = fate.kind === 'LeftToHa' ? evacuation.refusals.get(vmid) : fate.stay;
-    const why = stay && stayReasonOf(guest, stay, question, cluster);
+    const why = stay && stayReasonOf(guest, stay, question);
     if (!why) leftToHa.push(guest);
     else if (fate.kind === 'ShutDown') bound.push({ guest, why, permissions: fate.stay.permissions });
     else stuck.push({ vmid, name, why });
@@ -132,8 +133,8 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   return { stuck, bound, leftToHa, evacuation };
 }
 
-function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): StayReason {
-  const advice = unblockAdvice(guest, question.survey) ?? maintenanceModeAdvice(guest, cluster);
+function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion): StayReason {
+  const advice = unblockAdvice(guest, question.survey);
   const remedies: readonly Remedy[] = advice === undefined ? stay.remedies : ['ActOnGuests'];
   return {
     reason: stay.reason,
@@ -142,13 +143,6 @@ function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster
     remedies,
     ...(stay.ignoreTies && { ignoreTies: stay.ignoreTies, ties: stay.ties }),
   };
-}
-
-/** HA's maintenance mode lasts until a user ends it, and only HA guests leave the node meanwhile. */
-function maintenanceModeAdvice({ ha, node }: Guest, { nodes }: Cluster): string | undefined {
-  const host = nodes.find(({ name }) => name === node);
-  if (ha !== undefined || !isInRequestedMaintenance(host)) return undefined;
-  return `end that with ${maintenanceModeCommand('disable', node)}`;
 }
 
 /** Returns the commands that let a guest migrate again, if its problem will not clear by itself. */

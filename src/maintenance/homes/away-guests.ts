@@ -1,7 +1,7 @@
-import type { Guest } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import type { GuestHome } from './guest-homes.ts';
+import type { GuestHome, Homes } from './guest-homes.ts';
 
 /** The one wording for guests that are not on their home, in conditions, Events, previews and commands. */
 
@@ -66,4 +66,16 @@ export function summarizeAwayGuests(guests: readonly AwayGuest[], fact?: AwayFac
 export function returnCommand({ node, type, vmid, status }: Guest, home: string): string {
   const whileRunning = type === 'lxc' ? ' --restart 1' : ' --online 1 --with-local-disks 1';
   return `pvesh create /nodes/${node}/${type}/${vmid}/migrate --target ${home}${status === 'stopped' ? '' : whileRunning}`;
+}
+
+/** Returns the guests that HA has taken from this node and not brought back, except those whose home we have recorded. */
+export function guestsAwayByHa(home: string, { guests }: Cluster, homes: Homes) {
+  return guests.flatMap((guest) => {
+    const { vmid, name, node, ha } = guest;
+    if (node === home || homes.has(vmid) || (ha?.maintenanceNode !== home && ha?.target !== home)) return [];
+    const reason = ha.failback
+      ? 'HA has yet to move its guests back'
+      : 'HA returns no guest without failback';
+    return { vmid, name, node, home, reason, command: ha.failback ? undefined : returnCommand(guest, home) };
+  });
 }

@@ -12,6 +12,7 @@ import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
+import { afterMaintenanceMode } from '../../balancing/model/maintenance-mode.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import { describeToolRisks } from '../../balancing/model/tool-ties.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
@@ -162,12 +163,16 @@ async function previewNode(
   if (survey?.kind !== 'Read')
     return { turn: unreadTurn(node, survey?.detail ?? ''), after: before, staysBlocked: false };
   const { planning } = source;
+  const settings = withTermsOf(
+    question.terms,
+    drainSettings(policy, node, spec.action, before.cluster.nodes),
+  );
   const drainQuestion = {
     node,
     spec,
     survey: survey.value,
     followsOtherTurns: before.followsOtherTurns,
-    settings: withTermsOf(question.terms, drainSettings(policy, node, spec.action, before.cluster.nodes)),
+    settings: { ...settings, placement: { ...settings.placement, leavesNodeInMode: 'AtOnce' as const } },
   };
   const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
   const cluster = await withLeaversExamined(drainQuestion, before.cluster, examine);
@@ -191,7 +196,7 @@ async function previewNode(
   const { guests: leaving, shutDown, leftToHa, evacuation, drain, obstacles } = decision;
   const { migrations } = drain.plan;
   const targets = targetsOf(migrations);
-  const drained = predictAfterRun(drain.cluster, targets);
+  const drained = afterMaintenanceMode(predictAfterRun(drain.cluster, targets));
   const knownHomes = returnsAllGuests(spec) ? withLeavers(before.homes, node, leaving) : before.homes;
   const homes = withColocatedVms(withPlannedMoves(knownHomes, drainQuestion, drain), node, drained);
   const dueHomes = dueGuests(spec, homes);

@@ -5,7 +5,12 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { type AwayGuest, describeAwayGuests, summarizeAwayGuests } from '../homes/away-guests.ts';
+import {
+  type AwayGuest,
+  describeAwayGuests,
+  guestsAwayByHa,
+  summarizeAwayGuests,
+} from '../homes/away-guests.ts';
 import {
   type AbsentGuest,
   type Homes,
@@ -63,13 +68,21 @@ export function finishReturn(
   const note =
     absent.length > 0 && summarizeAwayGuests(absent, cause === 'Reboot' ? 'LeftInTurn' : 'Staying');
   const stopNote = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
-  const guests =
-    cause === 'Request' ? absent.map((guest) => ({ ...guest, why: { message: guest.reason } })) : [];
+  const haGuests = guestsAwayByHa(node.name, cluster, state.homes);
+  const haNote = cause === 'Reboot' && haGuests.length > 0 && summarizeAwayGuests(haGuests);
+  const guests = (cause === 'Request' ? absent : haGuests).map(({ vmid, name, reason }) => ({
+    vmid,
+    name,
+    why: { message: reason },
+  }));
   const entry = inState(node, 'Done', clock.now(), {
     guests,
-    notes: present([node.message, note, stopNote]),
+    notes: present([node.message, note, haNote, stopNote]),
   });
-  const result = areAllHome ? `All guests have returned to ${node.name}.` : `${node.name} is done.`;
+  const result =
+    areAllHome && haGuests.length === 0
+      ? `All guests have returned to ${node.name}.`
+      : `${node.name} is done.`;
   const event =
     absent.length === 0 ? result : `${node.name} is done, but ${summarizeAwayGuests(absent, 'Staying')}`;
   // A warning from the node's boot, such as an old kernel, belongs to the turn's last Event too.

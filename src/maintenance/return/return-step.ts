@@ -1,10 +1,13 @@
 import type { Reason } from '../../api/reasons.ts';
 import { isSuspended } from '../../api/suspension.ts';
-import type { Wait } from '../../api/wait.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { isInRequestedMaintenance } from '../../balancing/model/cluster.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { AbsentGuest } from '../homes/guest-homes.ts';
 import { hasTimedOut, returnTimerStart } from '../state/drain-timer.ts';
@@ -69,8 +72,19 @@ export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnSt
     const reason = `the wait for a backup job outlasted timeouts.drain, and ${fullNode} needs a relief of memory`;
     return cause === 'Request' ? { kind: 'GiveUp', reason } : { kind: 'Interrupt', reason: 'NodeBusy' };
   }
-  const why = whyGuestsAwaited(state, plans, facts.timerStartTime, timeoutMs) ?? facts.secondAttempt;
+  const why =
+    whyGuestsAwaited(state, plans, facts.timerStartTime, timeoutMs) ??
+    facts.secondAttempt ??
+    whyHaIsAwaited(state);
   return why ? { kind: 'AwaitGuests', plans, why } : { kind: 'Finish', plans };
+}
+
+/** Waits for the guests that HA is bringing back by itself, so that the result can say where they are. */
+function whyHaIsAwaited({ node, inventory }: ReturnState): Wait | undefined {
+  const guests = inventory.cluster.guests.filter(({ ha }) => ha?.target === node.name && !ha.isMoveFailing);
+  if (guests.length === 0) return undefined;
+  const cause = `HA is moving ${abbreviateList(guests.map(vmidAndName))} back to ${node.name}.`;
+  return { reason: 'Maintaining', cause, until: untilEvent('The return ends after that.') };
 }
 
 /** Whether nothing migrates, and an absent guest waits for a backup job. */
@@ -78,14 +92,15 @@ export function awaitsBackup({ next, away }: ReturnPlans): boolean {
   return next.plan.migrations.length === 0 && away.some(isHeldByBackup);
 }
 
-/** Returns why a reboot's return has to stop for now: the maintenance is suspended, or a home is defective or has gone off. */
+/** Returns why a reboot's return has to stop for now: the maintenance is suspended, or a home is defective, off or in HA's maintenance mode. */
 function whyInterrupted(
   maintenance: Maintenance,
   { node, absent, inventory }: ReturnState,
 ): Reason | undefined {
   if (absent.length === 0) return undefined;
   if (isSuspended(maintenance)) return 'Suspended';
-  if (isOffline(node.name, inventory)) return 'NodeUnavailable';
+  const isInMode = isInRequestedMaintenance(inventory.cluster.nodes.find(({ name }) => name === node.name));
+  if (isOffline(node.name, inventory) || isInMode) return 'NodeUnavailable';
   const { spec, status = {} } = maintenance;
   const isDefective = ({ home }: AbsentGuest) => entryOf(status, home)?.defect && !mayBeDegraded(spec, home);
   return absent.some(isDefective) ? 'NodeDegraded' : undefined;

@@ -85,8 +85,18 @@ function whyUnavailable(
     return node.noGuestsReason ? { reason, cause: `${name} ${node.noGuestsReason}.`, until } : undefined;
   }
   const cause = `${name} is not available: ${node?.detail ?? 'it is not in the cluster'}.`;
+  const endMode = describeMaintenanceMode(node);
+  // Only a person ends that mode, so a reboot stalls at once.
+  if (endMode) return { reason, cause, advice: endMode, stalled: !isPlanned };
+  // HA needs some seconds to end that mode. This wait has its own reason, so that the earlier stall ends.
+  if (node?.availability === 'Maintenance')
+    return {
+      reason: isPlanned ? reason : 'HaBusy',
+      cause,
+      until: untilEvent('Its guests return after that.'),
+    };
   const repair = isPlanned ? undefined : advise(host.terms.program, 'BringNodeBack');
-  return { reason, cause, until: ONCE_UP, advice: describeMaintenanceMode(node) ?? repair };
+  return { reason, cause, until: ONCE_UP, advice: repair };
 }
 
 /** Waits for another maintenance that has a guest's home out of service. Without a lock, nothing else shows that. */

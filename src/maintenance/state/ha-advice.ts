@@ -23,8 +23,6 @@ export interface HomeWays {
    * drain in HA's maintenance mode. That mode is no way for a reboot, because the next node would wait until it ends.
    */
   readonly canHaMove: boolean;
-  /** Whether HA's maintenance mode would leave no guest on the node. No other guest can leave a node in that mode. */
-  readonly hasOnlyStartedHaGuests: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
   /** The guests on all of the maintenance's nodes whose failback is in the way, sorted by VMID. */
@@ -82,13 +80,11 @@ function remedyOf({ reboots, haOnReboot }: HomeWays): Remedy {
   return haOnReboot === 'Migrate' ? 'FreeCapacity' : 'LetHaMigrate';
 }
 
-/** Says how to let HA move the guests. Undefined if other guests would have to leave first, which the failback way spares. */
-function describeHaWay({ node, reboots, hasOnlyStartedHaGuests, failingBack }: HomeWays): string | undefined {
+/** Says how to let HA move the guests. */
+function describeHaWay({ node, reboots }: HomeWays): string {
   if (reboots)
     return `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you restore shutdown_policy.`;
-  if (hasOnlyStartedHaGuests)
-    return `Let HA's maintenance mode move them: ${maintenanceModeCommand('enable', node)}. Once you have ended the drain, end that mode too: ${maintenanceModeCommand('disable', node)}.`;
-  return failingBack.length > 0 ? undefined : REMEDIES.UseHaMaintenance;
+  return `Let HA's maintenance mode move them: ${maintenanceModeCommand('enable', node)}. Once you have ended the drain, end that mode too: ${maintenanceModeCommand('disable', node)}.`;
 }
 
 function describeFailbackWay(ways: HomeWays, verb: 'Turn' | 'Or turn'): string {

@@ -3,7 +3,7 @@ import type { ClusterHa, HaSchedulerName, HaService } from '../../balancing/mode
 import { type Fields, fieldsOf } from '../../lib/fields.ts';
 import type { DatacenterOptions } from '../responses/cluster.ts';
 import type { ResourceEntry } from '../responses/cluster-resources.ts';
-import { isSet } from '../responses/lenient.ts';
+import { isSet, ownValue } from '../responses/lenient.ts';
 import type { ProxmoxResponse } from '../responses/reader.ts';
 import { ANYTHING, describeMismatch, type Infer, matches, partial, record } from '../responses/schema.ts';
 import { type HaPlacement, type HaResources, haResource, vmidOfSid } from './ha-rules.ts';
@@ -73,6 +73,12 @@ export function readHa(
         services: services.flatMap(({ vmid, node }) => (node === undefined ? [] : [{ vmid, node }])),
       };
     },
+    /** Whether HA is moving guests off a node whose maintenance mode is requested, or has yet to decide about them. */
+    isEmptying(name: string): boolean {
+      const hasDecided = ownValue(manager.node_status, name) === 'maintenance';
+      const openStates = hasDecided ? ['migrate', 'relocate'] : ['migrate', 'relocate', 'started'];
+      return services.some(({ node, state }) => node === name && openStates.includes(state));
+    },
     /**
      * Returns a guest's HA state, or undefined if HA does not manage it. `hastate` is from
      * /cluster/resources.
@@ -91,7 +97,7 @@ export function readHa(
       const wanted = REPORTED_STATE_NAMES[requested] ?? requested;
       // If the manager reports no services at all, assume the requested state.
       const state = manager.service_status ? reported.get(vmid)?.state : wanted;
-      const maintenanceNode = reported.get(vmid)?.maintenanceNode;
+      const { maintenanceNode, target } = reported.get(vmid) ?? {};
       return {
         state: stateOf(wanted, [hastate || undefined, state]),
         failback: Boolean(entry.failback ?? 1) && !placement.withoutFailback.has(vmid),
@@ -99,6 +105,7 @@ export function readHa(
         autoRebalance: Boolean(entry['auto-rebalance'] ?? 1),
         ...(maxRelocate !== 1 && { maxRelocate }),
         ...(maintenanceNode !== undefined && { maintenanceNode }),
+        ...(target !== undefined && { target }),
         fault: placement.errorsByVmid.get(vmid) ?? placement.globalError,
       };
     },
@@ -131,9 +138,9 @@ function servicesOf(status: Fields = {}) {
   return Object.entries(status).flatMap(([sid, service]) => {
     const vmid = vmidOfSid(sid);
     if (vmid === undefined) return [];
-    const { node, state, maintenance_node: fallback } = fieldsOf(service);
-    const maintenanceNode = shortText(fallback);
-    return [{ vmid, node: shortText(node), state: shortText(state) ?? 'unknown', maintenanceNode }];
+    const { node, state, target, maintenance_node: fallback } = fieldsOf(service);
+    const places = { node: shortText(node), target: shortText(target), maintenanceNode: shortText(fallback) };
+    return [{ vmid, state: shortText(state) ?? 'unknown', ...places }];
   });
 }
 

@@ -19,6 +19,7 @@ import { readGuests } from './guest-entry.ts';
 import { whyHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { type ListedMigration, listMigrations } from './listed-migrations.ts';
+import { withModeFacts } from './mode-facts.ts';
 import { readNodes, readVersion, unreadNode } from './node-availability.ts';
 import {
   incomingMemory,
@@ -106,21 +107,23 @@ export async function readInventory(
   ]);
   const online = onlineNodes({ nodes: present }).map(({ name }) => name);
   const failures = await hostMemory.refresh(counted, reads.resources, online, reads.resourcesTime);
-  const nodes = present.map((node): ClusterNode => {
-    const { name, uptimeSeconds } = node;
+  const checkedNodes = present.map((node): ClusterNode => {
+    const { name, uptimeSeconds, byRequest } = node;
     if (isShuttingDown(node, running, reads)) {
       const detail = 'it is shutting down, or stopping all of its guests';
       return { name, uptimeSeconds, availability: 'Maintenance', detail };
     }
     const failure = failures.get(name);
     if (failure === undefined) return node;
-    return unreadNode(name, uptimeSeconds, `the memory of its VMs could not be read: ${failure}`);
+    const detail = `the memory of its VMs could not be read: ${failure}`;
+    return { ...unreadNode(name, uptimeSeconds, detail), ...(byRequest && { byRequest }) };
   });
   await hostMemory.observeNodes(present);
-  // A node in maintenance may run VMs, but is not read.
+  // A node that HA empties for a shutdown may run VMs, but is not read.
   const unread = present.filter(({ availability }) => availability === 'Maintenance').map(({ name }) => name);
-  const { guests: listed, unreadable } = readGuests(reads, nodes, running);
-  const guests = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
+  const { guests: listed, unreadable } = readGuests(reads, checkedNodes, running);
+  const measured = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
+  const { nodes, guests } = withModeFacts({ nodes: checkedNodes, guests: measured }, reads);
   const master = present.find(({ name }) => name === reads.ha.masterToCheck);
   const ha = reads.ha.clusterHa(nodes, master && (await readVersion(master, counted)));
   rejectOversizedRules({ nodes, ha });

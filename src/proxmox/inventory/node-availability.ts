@@ -1,9 +1,10 @@
 import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/model/cluster.ts';
+import { IN_MAINTENANCE_MODE } from '../../balancing/model/maintenance-mode.ts';
 import { indexBy, unique } from '../../lib/collections.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { fieldsOf, isRecord } from '../../lib/fields.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
-import { type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
+import { isGuest, type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
 import { isSet, ownValue } from '../responses/lenient.ts';
 import { type NodeStatus, readNodeStatus } from '../responses/node-status.ts';
 import { type BoundReader, ifReadable, orError, type ProxmoxResponse } from '../responses/reader.ts';
@@ -13,7 +14,8 @@ import type { HaManagerStatus, NodeVersion } from './ha-state.ts';
 
 /**
  * Reads the cluster's nodes, sorted by name, with one call for each available node. If that call fails, the
- * node is `Unknown`.
+ * node is `Unknown`. A node that has guests is also read in an admin's maintenance mode, and `withModeFacts` then makes
+ * it unavailable.
  */
 export async function readNodes(reads: ClusterReads, reader: BoundReader): Promise<readonly ClusterNode[]> {
   const found = await Promise.all(
@@ -27,11 +29,16 @@ export async function readNodes(reads: ClusterReads, reader: BoundReader): Promi
     'status' in node && !isOperatorError(node.status) && isVersion8(node.status.data) ? [node.name] : [],
   );
   return found.map((node) =>
-    'status' in node ? onlineNode(node, reads.resourcesTime, version8Nodes) : node,
+    'status' in node
+      ? {
+          ...onlineNode(node, reads.resourcesTime, version8Nodes),
+          ...(node.byRequest && { byRequest: true }),
+        }
+      : node,
   );
 }
 
-/** Returns a node's version. A node in maintenance mode takes one call, because `readNodes` does not read it. */
+/** Returns a node's version. A node in maintenance mode takes one call, unless `readNodes` has read it. */
 export async function readVersion(node: ClusterNode, reader: BoundReader): Promise<NodeVersion> {
   const { name } = node;
   if (node.availability === 'Online') return { name, pveVersion: node.stats.pveVersion };
@@ -45,6 +52,7 @@ interface AvailableNode {
   readonly name: string;
   /** Its entry in /cluster/resources. */
   readonly resource: NodeResource;
+  readonly byRequest?: true;
 }
 
 /** Lists all cluster members. */
@@ -62,6 +70,8 @@ function listedNodes({ resources, status, haStatus }: ClusterReads) {
     // Treat a node as offline if /cluster/status does not list it. Such a node is being removed from the
     // cluster.
     const unavailability = unavailabilityOf(name, members.get(name)?.isOnline ?? false, resource, haStatus);
+    const hasGuests = () => resources.some((each) => isGuest(each) && each.node === name && !each.template);
+    if (unavailability?.byRequest && resource && hasGuests()) return { name, resource, byRequest: true };
     if (unavailability) return { name, uptimeSeconds: resource?.uptime ?? 0, ...unavailability };
     return resource ? { name, resource } : unreadNode(name, 0, whyUnreadable(entries));
   });
@@ -99,9 +109,8 @@ function unavailabilityOf(
     return { availability: 'Offline', detail: 'the node is offline' };
   }
   if (isInMaintenance(name, resource, ha)) {
-    const detail = 'the node is in maintenance mode';
     const byRequest = isMaintenanceRequested(name, ha);
-    return { availability: 'Maintenance', detail, ...(byRequest && { byRequest }) };
+    return { availability: 'Maintenance', detail: IN_MAINTENANCE_MODE, ...(byRequest && { byRequest }) };
   }
   // HA may at any moment fence a node whose HA state is not `online` (docs/development/proxmox-api.md §4.12).
   for (const state of [resource?.hastate, ownValue(ha.manager_status?.node_status, name)]) {

@@ -125,7 +125,7 @@ const haManager = record<HaManagerStatus>({
     ...numeric('timestamp'),
     node_status: byName('node', verbatim),
     node_request: byName('node', record(numeric('maintenance'))),
-    service_status: byFixedKey(record({ ...keep('state'), node, maintenance_node: node })),
+    service_status: byFixedKey(record({ ...keep('state'), node, target: node, maintenance_node: node })),
     disarm: agent,
     master_node: node,
   }),

@@ -135,12 +135,14 @@ export async function openHaLab(scenario: ScenarioDocument) {
       },
       COMMANDS,
     );
-    return { code, text: io.written.stdout.replaceAll(/\s+/g, ' '), stdout: io.written.stdout };
+    return { code, text: io.written.stdout.replaceAll(/\s+/g, ' '), ...io.written };
   }
 
   await pass(20 * 60_000);
   return {
     cluster,
+    control: proxmox.control,
+    now: () => clock.now(),
     /** Runs `cslb` under a policy with this spec and with a new state file, and answers its question with yes. */
     cslb: (words: string, spec?: object) => withStateFile((cslb) => cslb(words, spec)),
     withStateFile,

@@ -23,7 +23,6 @@ const PARTS = {
   migrate: 'shutdown_policy=migrate`',
   mode: 'node-maintenance enable pve1`',
   endMode: 'node-maintenance disable pve1`',
-  othersFirst: "First move the node's",
   haMayFail: 'Letting HA move them may not work',
   failback: 'their failback off',
   lackRoom: 'may still lack room',
@@ -193,12 +192,12 @@ describe("a preview's advice for a guest with a home node", () => {
         rules: [home([101])],
         nativeRebalancing: true,
       },
-      'othersFirst',
+      'mode endMode',
     ],
     [
       "a drain if HA balances its guests itself, and a stopped guest is larger than HA's target",
       { ...DRAIN, guests: [haVm(100, 10), haVm(101, 45, STOPPED)], nativeRebalancing: true },
-      'othersFirst',
+      'mode endMode',
     ],
     [
       "a reboot whose own migration takes the room on HA's target",
@@ -213,16 +212,20 @@ describe("a preview's advice for a guest with a home node", () => {
       { ...DRAIN, ...FAILOVER, room: [5, 5] },
       'haMayFail failback lackRoom',
     ],
-    ['a drain with a guest without HA', { ...DRAIN, guests: [haVm(100, 10), liveVm(101, 1)] }, 'failback'],
+    [
+      'a drain with a guest without HA',
+      { ...DRAIN, guests: [haVm(100, 10), liveVm(101, 1)] },
+      'mode endMode failback',
+    ],
     [
       'a drain with a stopped HA guest',
       { ...DRAIN, guests: [haVm(100, 10), haVm(101, 1, STOPPED)] },
-      'failback',
+      'mode endMode failback',
     ],
     [
       'a drain with a guest without HA, if HA balances its guests itself',
       { ...DRAIN, guests: [haVm(100, 10), liveVm(101, 1)], nativeRebalancing: true },
-      'othersFirst',
+      'mode endMode',
     ],
   ];
   for (const [title, lab, parts] of CASES)

@@ -11,7 +11,7 @@ import { matchesAnyGlob } from '../../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
 import { describeMaintenanceMode } from '../../../../maintenance/checks/obstacles.ts';
-import { describeAwayGuests } from '../../../../maintenance/homes/away-guests.ts';
+import { describeAwayGuests, guestsAwayByHa } from '../../../../maintenance/homes/away-guests.ts';
 import { forgetDeletedGuests } from '../../../../maintenance/homes/deleted-guests.ts';
 import {
   absentGuests,
@@ -195,10 +195,14 @@ async function settleGuests(
   const away = describeAway(run, engine, cluster);
   const harm = describeUnwell(engine, cluster);
   // The record does not know the guests that HA has moved for its maintenance mode.
-  const modes = present(
-    cluster.nodes.filter(({ name }) => matchesAnyGlob(ended.spec.nodes, name)).map(describeMaintenanceMode),
-  );
-  say(...harm, ...modes);
+  const haNotes = cluster.nodes
+    .filter(({ name }) => matchesAnyGlob(ended.spec.nodes, name))
+    .flatMap(
+      (node) =>
+        describeMaintenanceMode(node) ??
+        describeAwayGuests(guestsAwayByHa(node.name, cluster, homesOf(record.status))),
+    );
+  say(...harm, ...haNotes);
   if (away.length > 0) {
     // An overdue migration may yet move a guest that is at home.
     if (!record.status.migrations?.length)
@@ -206,7 +210,7 @@ async function settleGuests(
     say(...away);
     return returns || harm.length > 0;
   }
-  if (returns && modes.length === 0) say('Every guest is back on its node.');
+  if (returns && haNotes.length === 0) say('Every guest is back on its node.');
   if (!record.status.migrations?.length && harm.length === 0) await state.storeEndedMaintenance(undefined);
   return harm.length > 0;
 }

@@ -1,7 +1,7 @@
 import { findCondition } from '../../../../api/condition-updates.ts';
 import type { MaintainedNode } from '../../../../api/generated/node-maintenance.ts';
 import { describeWait } from '../../../../api/wait.ts';
-import { onlineNodes } from '../../../../balancing/model/cluster.ts';
+import { type Cluster, onlineNodes } from '../../../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
 import { byVmid } from '../../../../balancing/model/order.ts';
 import type { PlannedMigration } from '../../../../balancing/model/plan.ts';
@@ -39,7 +39,7 @@ type Say = (message: string) => void;
 export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   const { record, context } = engine;
   await retryFailedGuests(context);
-  const { cluster } = await readQuorateInventory(context.migrations);
+  const cluster = await readAfterMode(context);
   const [[first], unavailable] = partition(
     unique(absentGuests(homesOf(record.status), cluster).map(({ home }) => home)),
     (home) => onlineNodes(cluster).some(({ name }) => name === home),
@@ -51,6 +51,22 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
     if (why && !why.stalled) say(describeWait(why));
     return why === undefined;
   });
+}
+
+/** HA takes up to half a minute to use a node again once its admin has ended the maintenance mode. */
+const MODE_END_MS = 60_000;
+
+/** Reads the cluster, and waits briefly for a home whose maintenance mode is no longer requested. */
+async function readAfterMode({ migrations, record, clock, signal }: MaintenanceContext): Promise<Cluster> {
+  const homes = [...homesOf(record.status).values()].map(({ home }) => home);
+  for (const endsAt = clock.monotonic() + MODE_END_MS; ; await clock.sleep(REBOOT_POLL_MS, signal)) {
+    const { cluster } = await readQuorateInventory(migrations);
+    const isEnding = cluster.nodes.some(
+      ({ name, availability, byRequest }) =>
+        homes.includes(name) && availability === 'Maintenance' && !byRequest,
+    );
+    if (!isEnding || clock.monotonic() > endsAt) return cluster;
+  }
 }
 
 /** Takes the operator's step, but holds no lock. One home is the active node, and the step plans for all homes together. */

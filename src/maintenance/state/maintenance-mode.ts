@@ -1,0 +1,58 @@
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { describeObstacle } from '../../api/wait.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { isDrained } from '../../balancing/model/exclusions.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { serviceId } from '../../balancing/model/high-availability.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
+import type { MaintenanceProgram } from './advice.ts';
+
+/** Words what is left to do about a node in HA's maintenance mode. This module does no I/O. */
+
+/** Whether the maintenance may empty a node in that mode. A standing reboot would take the node from under its admin. */
+export function namesNodeAlone({ nodes }: NodeMaintenanceSpec, node: string): boolean {
+  return nodes.every((name) => name === node);
+}
+
+/** Returns the command that stops an HA guest, as it stands in a message. */
+export function haStopCommand(guest: Guest): string {
+  return `\`ha-manager set ${serviceId(guest)} --state stopped\``;
+}
+
+/** Names a guest that HA keeps failing to move. HA drops a request for another target meanwhile, so none is advised. */
+export function explainFailingMove(guest: Guest): { readonly cause: string; readonly advice: string } {
+  const target = guest.ha?.target;
+  return {
+    cause: `HA keeps failing to move ${vmidAndName(guest)} to ${target}.`,
+    advice: `Its task in Proxmox says why. Remove the cause, for example by making room on ${target}, or stop the guest: ${haStopCommand(guest)}.`,
+  };
+}
+
+/**
+ * Counts the guests that HA leaves running on each node in an admin's maintenance mode, and names the drain, unless the
+ * policy drains that node itself.
+ *
+ * @param args The arguments with which the drain reaches the same cluster.
+ */
+export function describeGuestsInMode(
+  { cluster, settings }: { readonly cluster: Cluster; readonly settings: BalanceSettings },
+  program: MaintenanceProgram,
+  args: readonly string[] = [],
+): readonly string[] {
+  return cluster.nodes.flatMap(({ name, byRequest }) => {
+    if (!byRequest) return [];
+    const guests = cluster.guests.filter(({ node }) => node === name);
+    const count = guests.filter(({ status, ha }) => status !== 'stopped' && !ha?.target).length;
+    const failingGuest = guests.find(({ ha }) => ha?.isMoveFailing);
+    const isDrainedByPolicy = settings.strategy === 'Optimize' && isDrained(name, settings.placement);
+    const command = [program, 'drain', ...[name, ...args].map(shellQuote)].join(' ');
+    return present([
+      count > 0 &&
+        !isDrainedByPolicy &&
+        `${name} is in HA's maintenance mode, and still runs ${countOf(count, 'guest')}. To empty it: \`${command}\`.`,
+      failingGuest && describeObstacle(explainFailingMove(failingGuest)),
+    ]);
+  });
+}

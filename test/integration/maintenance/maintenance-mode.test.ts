@@ -1,0 +1,244 @@
+// @extended: It drains and reboots simulated nodes.
+import { expect } from 'chai';
+import { commandsIn, homeOnly, MIGRATE, withHomes } from '../../support/maintenance/ha-lab.ts';
+import { BLOCKED, using } from '../../support/maintenance/ha-sites.ts';
+import { END_MODE, NEIGHBOURS, OWN_GUESTS, openModeLab } from '../../support/maintenance/mode-lab.ts';
+import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const GUESTS = [...NEIGHBOURS, ...OWN_GUESTS];
+const WITHOUT_FAILBACK = GUESTS.map((guest) =>
+  guest.ha ? { ...guest, ha: { ...guest.ha, failback: false } } : guest,
+);
+const ALL_BACK = /Every guest .*?is back/;
+const COUNT = "pve3 is in HA's maintenance mode, and still runs 2 guests. To empty it: `cslb drain pve3";
+
+describe("cslb drain of a node in HA's maintenance mode", () => {
+  for (const version of ['8.4', '9.2'] as const)
+    it(`empties the node on ${version}, and the printed steps move each guest away and back once`, async () => {
+      const lab = await openModeLab(GUESTS, withHomes(GUESTS, { version, nodesOf: homeOnly }));
+      await lab.setMode(true);
+      await lab.withStateFile(async (cslb) => {
+        const drain = await cslb('drain pve3');
+        expect([drain.code, lab.guestsOn('pve3')], drain.stdout).to.deep.equal([0, []]);
+        expect(drain.text).to.include(`ask for the return, and then end that mode: \`${END_MODE}\``);
+
+        const early = await cslb('drain --end --return');
+        expect([early.code, commandsIn(early.text)]).to.deep.equal([BLOCKED, [END_MODE]]);
+        expect(early.text).not.to.match(ALL_BACK);
+        lab.paste(END_MODE);
+        const late = await cslb('drain --end --return');
+        expect(late.code, late.stdout).to.equal(0);
+        expect(late.text).to.match(ALL_BACK);
+      });
+      expect(lab.displaced()).to.deep.equal([]);
+      expect(lab.moves().map(({ vmid }) => vmid)).to.have.members([300, 301, 302, 300, 301, 302]);
+    });
+
+  it("asks for a container's restart right after the button, and counts HA's guest on its target", async () => {
+    const large = [
+      using(vm, 300, 'pve3', 14, HA),
+      using(vm, 301, 'pve3', 9),
+      using(container, 302, 'pve3', 1),
+    ];
+    const others = [using(vm, 100, 'pve1', 6), using(vm, 200, 'pve2', 10)];
+    const lab = await openModeLab([...others, ...large], { migrationBandwidth: '100Mi' });
+    await lab.setMode(true, 0);
+    const { code, stdout } = await lab.cslb('drain pve3');
+    expect([code, lab.guestsOn('pve3')], stdout).to.deep.equal([0, []]);
+    expect(lab.moves()[0]).to.include({ vmid: 300, target: 'pve1' });
+    expect(lab.guestsOn('pve2')).to.include(301);
+    const [first, second] = lab.cluster.tasks.all().filter(({ migration }) => migration);
+    expect(second?.startedAt).to.be.above(first?.endedAt ?? Number.POSITIVE_INFINITY);
+  });
+
+  it('counts a VM of Proxmox VE 8 with the memory that it uses, not with all that it may use', async () => {
+    const idle = vm(301, 'pve3', 24, { demand: { cpu: 0.1, memory: '3Gi' } });
+    const others = [using(vm, 100, 'pve1', 7), using(vm, 200, 'pve2', 7)];
+    const lab = await openModeLab([...others, idle], { cluster: { name: 'lab', version: '8.4' } });
+    await lab.setMode(true);
+    const { code, stdout } = await lab.cslb('drain pve3');
+    expect([code, lab.guestsOn('pve3')], stdout).to.deep.equal([0, []]);
+  });
+
+  it('moves a stopped HA guest, which HA leaves on the node', async () => {
+    const guests = [...NEIGHBOURS, vm(300, 'pve3', 2, { status: 'stopped', ha: { state: 'stopped' } })];
+    const lab = await openModeLab(guests);
+    await lab.setMode(true);
+    expect([(await lab.cslb('drain pve3')).code, lab.guestsOn('pve3')]).to.deep.equal([0, []]);
+  });
+
+  it('names an HA guest without failback after the return, with a command that brings it back', async () => {
+    const lab = await openModeLab(WITHOUT_FAILBACK);
+    await lab.setMode(true);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      await cslb('drain pve3');
+      await cslb('drain --end');
+      await lab.setMode(false, 1);
+      return await cslb('drain --end --return');
+    });
+    expect(lab.displaced()).to.deep.equal([300]);
+    expect(text).to.include('300 vm-300 is on pve1, and was on pve3: HA returns no guest without failback.');
+    expect(commandsIn(text)[0]).to.include('/nodes/pve1/qemu/300/migrate --target pve3');
+    expect(text).not.to.match(ALL_BACK);
+  });
+
+  it('does not say that every guest is back while HA is still moving the only one', async () => {
+    const lab = await openModeLab([...NEIGHBOURS, using(vm, 300, 'pve3', 8, HA)], {
+      migrationBandwidth: '50Mi',
+    });
+    await lab.setMode(true);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      await cslb('drain pve3');
+      await lab.setMode(false, 1);
+      return await cslb('drain --end --return');
+    });
+    expect(text).to.include('300 vm-300 is on pve1, and was on pve3: HA has yet').and.not.match(ALL_BACK);
+  });
+
+  it('names the guest that HA keeps failing to move to a full node, and goes on once that node has room', async () => {
+    const full = using(vm, 100, 'pve1', 26);
+    const lab = await openModeLab([
+      full,
+      using(vm, 200, 'pve2', 2),
+      using(vm, 300, 'pve3', 12, HA),
+      using(vm, 301, 'pve3', 2),
+    ]);
+    await lab.setMode(true);
+    const failure = 'HA keeps failing to move 300 vm-300 to pve1.';
+    const blocked = await lab.cslb('drain pve3');
+    expect(blocked.code, blocked.stdout).to.equal(BLOCKED);
+    expect(blocked.text).to.include(failure).and.not.include('until this has passed');
+    for (const command of ['status', 'plan']) expect((await lab.cslb(command)).text).to.include(failure);
+
+    lab.control.setDemand(100, { memory: 4 * 2 ** 30 });
+    await lab.passMinutes(5);
+    const { code, text } = await lab.cslb('drain pve3');
+    expect([code, lab.guestsOn('pve3')], text).to.deep.equal([0, []]);
+    expect(text).not.to.include('keeps failing');
+  });
+});
+
+describe("cslb reboot of a node in HA's maintenance mode", () => {
+  it('exits with 3 once the node is back, and brings the guests home when it is repeated after the mode', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const startTime = lab.now();
+    await lab.withStateFile(async (cslb) => {
+      const first = await cslb('reboot pve3');
+      expect([first.code, lab.guestsOn('pve3')], first.stdout).to.deep.equal([BLOCKED, []]);
+      expect(lab.now() - startTime).to.be.below(30 * 60_000);
+      expect(first.text).to.match(/Stalled: .* To end that mode: `ha-manager .* disable pve3`/);
+      expect(first.text).to.include('Containers are down a second time');
+      expect(first.text).not.to.match(/spare capacity|not return after|up for five minutes/);
+      lab.paste(END_MODE);
+      const second = await cslb('reboot pve3');
+      expect(second.code, second.stdout).to.equal(0);
+      expect(second.text).to.match(ALL_BACK);
+    });
+    expect(lab.displaced()).to.deep.equal([]);
+    expect(lab.cluster.node('pve3').boots).to.equal(lab.cluster.node('pve1').boots + 1);
+    expect(lab.cluster.violations).to.deep.equal([]);
+  });
+
+  it('exits with 0 under --no-return', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const { code, stdout } = await lab.cslb('reboot pve3 --no-return');
+    expect([code, lab.guestsOn('pve3')], stdout).to.deep.equal([0, []]);
+  });
+
+  it('names an HA guest without failback, and does not say that every guest is back', async () => {
+    const lab = await openModeLab(WITHOUT_FAILBACK);
+    await lab.setMode(true);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      await cslb('reboot pve3');
+      await lab.setMode(false, 1);
+      return await cslb('reboot pve3');
+    });
+    expect(lab.displaced()).to.deep.equal([300]);
+    expect(text).to.include('300 vm-300 is on pve1, and was on pve3').and.not.match(ALL_BACK);
+  });
+
+  it('is blocked if it selects further nodes, and names the drain', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const { code, text } = await lab.cslb('reboot');
+    expect([code, lab.guestsOn('pve3')]).to.deep.equal([BLOCKED, [301, 302]]);
+    expect(text).to.include('`cslb drain pve3`');
+  });
+
+  it('does not shut down an HA guest that has no other node, because HA would hold up the shutdown', async () => {
+    const lab = await openModeLab(GUESTS, withHomes(GUESTS, { nodesOf: homeOnly, strict: true }));
+    await lab.setMode(true);
+    const { code, text } = await lab.cslb('reboot pve3 --shut-down-ha-guests');
+    expect([code, lab.moves()]).to.deep.equal([BLOCKED, []]);
+    expect(commandsIn(text)).to.include('ha-manager set vm:300 --state stopped');
+  });
+});
+
+describe("the reports and the balancing of cslb beside a node in HA's maintenance mode", () => {
+  for (const command of ['status', 'plan'])
+    it(`${command} counts the guests that still run there and names the drain, until the node is empty`, async () => {
+      const lab = await openModeLab([...GUESTS, vm(303, 'pve3', 1, { status: 'stopped' })]);
+      expect((await lab.cslb(command)).text).not.to.include('cslb drain');
+      await lab.setMode(true);
+      const { text } = await lab.cslb(command);
+      expect(text).to.include(COUNT);
+      expect(text).to.match(/`cslb drain pve3 [^`]*--proxmox-node /);
+      for (const vmid of [301, 302]) lab.control.moveGuest(vmid, 'pve2');
+      await lab.passMinutes(1);
+      expect((await lab.cslb(command)).text).not.to.include('cslb drain');
+    });
+
+  it('status counts those guests after a quiet run, which has printed nothing', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    await lab.withStateFile(async (cslb) => {
+      const policy = { mode: 'Automatic', tolerance: '50%' };
+      expect(await cslb('balance --quiet', policy)).to.include({ code: 0, stdout: '', stderr: '' });
+      expect((await cslb('status', policy)).text).to.include(COUNT);
+    });
+  });
+
+  for (const strategy of ['Cslb', 'Optimize'])
+    it(`${strategy} balances the other nodes, and moves no guest from or to that node`, async () => {
+      const crowd = [100, 101, 102, 103].map((vmid) => using(vm, vmid, 'pve1', 6));
+      const lab = await openModeLab([...crowd, using(vm, 301, 'pve3', 1)]);
+      await lab.setMode(true);
+      await lab.cslb('balance', { mode: 'Automatic', strategy });
+      expect(new Set(lab.moves().map(({ source, target }) => `${source} ${target}`))).to.have.all.keys(
+        'pve1 pve2',
+      );
+    });
+
+  const draining = { mode: 'Automatic', strategy: 'Optimize', migration: { containers: 'Restart' } };
+
+  it('balance empties that node if drainNodes lists it', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const policy = { ...draining, placement: { drainNodes: ['pve3'] } };
+    expect((await lab.cslb('plan', policy)).text).not.to.match(/cslb drain|takes no part/);
+    const { code, stdout } = await lab.cslb('balance', policy);
+    expect([code, lab.guestsOn('pve3')], stdout).to.deep.equal([0, []]);
+  });
+
+  it("drainNodes overfills HA's target only if overfill allows that", async () => {
+    const own = [using(vm, 300, 'pve3', 14, HA), using(vm, 301, 'pve3', 8)];
+    const lab = await openModeLab([using(vm, 100, 'pve1', 6), using(vm, 200, 'pve2', 24), ...own]);
+    await lab.setMode(true);
+    await lab.cslb('balance', { ...draining, placement: { drainNodes: ['pve3'], overfill: 'Never' } });
+    expect(lab.guestsOn('pve3')).to.deep.equal([301]);
+    await lab.cslb('balance', { ...draining, placement: { drainNodes: ['pve3'] } });
+    expect(lab.guestsOn('pve3')).to.deep.equal([]);
+  });
+
+  it('drainNodes leaves a node alone that is in the mode because it shuts down', async () => {
+    const pinned = withHomes(GUESTS, { nodesOf: homeOnly, strict: true });
+    const lab = await openModeLab(GUESTS, { ...pinned, ...MIGRATE });
+    lab.cluster.node('pve3').agentMode = 'maintenance';
+    await lab.passMinutes(2);
+    await lab.cslb('balance', { ...draining, placement: { drainNodes: ['pve3'] } });
+    expect(lab.moves()).to.deep.equal([]);
+    expect((await lab.cslb('status')).text).not.to.include('cslb drain');
+  });
+});
