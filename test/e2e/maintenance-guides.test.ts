@@ -1,11 +1,17 @@
 // @extended: It is slow.
 
 import { expect } from 'chai';
+import { runBadDayCommand } from '../../scripts/demo/bad-day.ts';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
-import { blocksOf, expectShown, transcriptsOf } from '../support/documentation/documented-blocks.ts';
+import {
+  blocksBelow,
+  blocksOf,
+  expectShown,
+  transcriptsOf,
+} from '../support/documentation/documented-blocks.ts';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
-import { container, nodes, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
+import { container, HA, nodes, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 
 const MAINTENANCE = 'docs/guides/maintenance.md';
 const SCHEDULED_REBOOTS = 'docs/guides/scheduled-reboots.md';
@@ -61,6 +67,30 @@ describe('the output in the guides to maintenance', function () {
     control.setNodeOnline('pve2');
     await world.pass(120_000);
     await expectTranscript('kubectl cslb drain --end --return');
+  });
+
+  it("is that every guest is back, after the commands for Proxmox's maintenance mode", async () => {
+    await open(ordinaryCluster([vm(101, 'pve3', 8, HA), vm(102, 'pve3', 8), container(201, 'pve3', 1)]));
+    const places = () =>
+      world
+        .simulator()
+        .cluster.guests()
+        .map(({ node }) => node);
+    const blocks = blocksBelow(MAINTENANCE, "With Proxmox's maintenance mode");
+    let output = '';
+    for (const command of blocks.flatMap((block) => block.trim().split(/\n */))) {
+      const [program, ...args] = command.split(' ');
+      if (args.includes('disable')) expect(places()).not.to.include('pve3');
+      if (program === 'ha-manager') expect(runBadDayCommand(world.simulator(), args).exitCode).to.equal(0);
+      else output = await type(command);
+    }
+    expect(output).to.include('Every guest is back on its node.');
+    expect(places()).to.deep.equal(['pve3', 'pve3', 'pve3']);
+    const migrations = world
+      .simulator()
+      .cluster.tasks()
+      .filter(({ type }) => /^(q|vz)migrate$/.test(type));
+    expect(migrations).to.have.lengthOf(6);
   });
 
   it('is the preview of a reboot whose guests do not fit on the other nodes', async () => {
