@@ -56,6 +56,10 @@ export function endsDrain(action: MaintenanceAction): boolean {
   return isKnownAction(action) && ACTIONS[action].afterDrain === 'ReturnGuests';
 }
 
+export function keepsNodeEmpty(action: MaintenanceAction): boolean {
+  return isKnownAction(action) && ACTIONS[action].afterDrain === 'KeepEmpty';
+}
+
 export function rebootsNodes(action: MaintenanceAction): boolean {
   return isKnownAction(action) && ACTIONS[action].afterDrain === 'Reboot';
 }

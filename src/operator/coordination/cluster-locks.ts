@@ -64,13 +64,17 @@ const WAITING_ACTIVITIES: readonly BalancePolicyStatus['activity'][] = [
 
 /** Whether the policy could start migrations if it held the lock. */
 function couldStart(policy: StoredPolicy, now: number): boolean {
-  const { metadata, spec, status } = policy;
-  if (spec.mode === 'DryRun' || isSuspended(policy) || metadata.deletionTimestamp !== undefined) return false;
-  if (WAITING_ACTIVITIES.includes(status?.activity)) return false;
+  const { spec, status } = policy;
+  return spec.mode !== 'DryRun' && !WAITING_ACTIVITIES.includes(status?.activity) && mayWork(policy, now);
+}
+
+/** Whether a policy or a maintenance is neither suspended, deleted nor outside its windows. */
+export function mayWork(peer: Peer, now: number): boolean {
+  if (isSuspended(peer) || peer.metadata.deletionTimestamp !== undefined) return false;
   try {
-    return windowState(spec.windows, now).kind === 'Open';
+    return windowState(peer.spec.windows, now).kind === 'Open';
   } catch {
-    // A policy with an invalid schedule cannot start migrations. Its own reconcile reports the error.
+    // An object with an invalid schedule cannot start migrations. Its own reconcile reports the error.
     return false;
   }
 }

@@ -1,12 +1,69 @@
+import { keepsNodeEmpty } from '../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../api/node-states.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { hasGuests } from '../../maintenance/drain/node-facts.ts';
 import { type HeldNode, nodesHeldBy } from '../../maintenance/state/held-nodes.ts';
+import { activeNode, entryOf } from '../../maintenance/state/node-entries.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { mayWork } from './cluster-locks.ts';
 
-export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
-  return maintenances.flatMap((maintenance) =>
-    nodesHeldBy(maintenance).map((name) => ({ name, holder: `NodeMaintenance '${objectKey(maintenance)}'` })),
+/**
+ * Returns the nodes that policies leave alone. A drain that was restored without its status has to begin again, so a due
+ * drain holds its node already if that is empty, or if the drain is next. A node whose drain is blocked is still balanced.
+ */
+export function nodesHeldFromPolicies(
+  maintenances: readonly StoredMaintenance[],
+  inventory: Inventory,
+  now: number,
+): readonly HeldNode[] {
+  const held = heldNodes(maintenances);
+  const due = dueDrains(maintenances, now).filter(
+    ({ name, reason = 'ClusterHeld' }) =>
+      isEmpty(name, inventory) || (reason === 'ClusterHeld' && held.length === 0),
   );
+  return [...due, ...held];
+}
+
+/**
+ * Returns the nodes for which a maintenance waits. A due drain of an empty node goes first, because it may be a restored
+ * one. It cannot overtake a maintenance that is at work or has only empty nodes, or the two would wait for each other.
+ */
+export function nodesHeldFromMaintenance(
+  own: StoredMaintenance,
+  others: readonly StoredMaintenance[],
+  inventory: Inventory,
+  now: number,
+): readonly HeldNode[] {
+  const isAtWork = activeNode(own.status ?? {}) !== undefined || nodesHeldBy(own).length > 0;
+  if (isAtWork || own.spec.nodes.every((name) => isEmpty(name, inventory))) return heldNodes(others);
+  return [...heldNodes(others), ...dueDrains(others, now).filter(({ name }) => isEmpty(name, inventory))];
+}
+
+function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
+  return maintenances.flatMap((each) => nodesHeldBy(each).map((name) => heldBy(each, name)));
+}
+
+function heldBy(maintenance: StoredMaintenance, name: string): HeldNode {
+  return { name, holder: `NodeMaintenance '${objectKey(maintenance)}'` };
+}
+
+/** Returns the nodes of the drains that may begin and have not begun, with the reason for which each waits, if any. */
+function dueDrains(maintenances: readonly StoredMaintenance[], now: number) {
+  return maintenances
+    .filter((each) => keepsNodeEmpty(each.spec.action) && mayWork(each, now))
+    .flatMap((drain) =>
+      drain.spec.nodes.flatMap((name) => {
+        const { state = 'Waiting', reason } = entryOf(drain.status ?? {}, name) ?? {};
+        return state === 'Waiting' ? [{ ...heldBy(drain, name), reason }] : [];
+      }),
+    );
+}
+
+/** Whether a node is up, and has no guests. */
+function isEmpty(name: string, inventory: Inventory): boolean {
+  const isUp = inventory.cluster.nodes.some((node) => node.name === name && node.availability !== 'Offline');
+  return isUp && !hasGuests(name, inventory);
 }
 
 /**
@@ -30,7 +87,7 @@ export function activeMaintenanceNode(
 export function maintenanceSteps(maintenances: readonly StoredMaintenance[]): readonly string[] {
   const steps = maintenances.flatMap((maintenance) => {
     const { nodes = [], node: active } = maintenance.status ?? {};
-    const held = heldNodes([maintenance]).map(({ name }) => name);
+    const held = nodesHeldBy(maintenance);
     return nodes
       .filter((node) => node.name === active || isInMaintenance(node))
       .map(({ name, state }) =>

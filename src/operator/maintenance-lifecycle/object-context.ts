@@ -19,7 +19,7 @@ import { withSuspension } from '../../resources/suspension-status.ts';
 import { compareAge } from '../coordination/cluster-locks.ts';
 import { announceDecisions } from '../coordination/decision-events.ts';
 import type { FoundCluster } from '../coordination/find-cluster.ts';
-import { heldNodes } from '../coordination/held-nodes.ts';
+import { nodesHeldFromMaintenance } from '../coordination/held-nodes.ts';
 import { withIdentity } from '../coordination/object-scratch.ts';
 import { migrationsOf, peerKey, peersOf } from '../coordination/peers.ts';
 import { withKubernetesNodes } from '../kubernetes-nodes/discovery/guest-roles.ts';
@@ -136,6 +136,7 @@ export function connectedContext(
   const found = peersOf(record.object, cluster, clusters);
   const policies = found.policies.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   policies.sort((one, other) => compareAge(one.metadata, other.metadata));
+  const holders = found.holders.filter((each) => !previewsNewRound(record.object, each));
   const peers: OtherOwners = {
     policies: policies.map(({ spec }) => spec),
     waitingSources: policies
@@ -143,7 +144,7 @@ export function connectedContext(
       .flatMap(({ status }) => status?.plan?.migrations ?? [])
       .map(({ source }) => source),
     heldNodes: (inventory) => [
-      ...heldNodes(found.holders.filter((each) => !previewsNewRound(record.object, each))),
+      ...nodesHeldFromMaintenance(record.object, holders, inventory, clock.now()),
       ...nodesHeldByCommands(inventory),
     ],
     migrations: () => migrationsOf(found, scratches.lastEnd),

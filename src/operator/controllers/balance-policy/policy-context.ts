@@ -15,7 +15,11 @@ import { clusterKeyOf } from '../../../resources/kinds.ts';
 import { describeOwnerless } from '../../../resources/ownerless-rules.ts';
 import { howToResume } from '../../../resources/suspension-status.ts';
 import type { FoundCluster } from '../../coordination/find-cluster.ts';
-import { activeMaintenanceNode, heldNodes, maintenanceSteps } from '../../coordination/held-nodes.ts';
+import {
+  activeMaintenanceNode,
+  maintenanceSteps,
+  nodesHeldFromPolicies,
+} from '../../coordination/held-nodes.ts';
 import type { ObjectScratch, Situation } from '../../coordination/object-scratch.ts';
 import { migrationsOf, peerKey, peersOf } from '../../coordination/peers.ts';
 import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
@@ -76,7 +80,7 @@ export function createPolicyContext(
       const withNodeFacts = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const commandHolds = nodesHeldByCommands(inventory);
       commandNode = commandHolds.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
-      const holds = [...commandHolds, ...heldNodes(peers().holders)];
+      const holds = [...commandHolds, ...nodesHeldFromPolicies(peers().holders, inventory, clock.now())];
       return { ...inventory, cluster: withoutHeldNodes(withNodeFacts, holds) };
     },
     limits: () => migrationLimits(record.object.spec),

@@ -1,0 +1,123 @@
+import { expect } from 'chai';
+import { NODE_MAINTENANCES, PVE_CLUSTERS } from '../../../src/resources/kinds.ts';
+import {
+  guestsOn,
+  isComplete,
+  maintenanceCondition,
+  stateOf,
+} from '../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+
+const HOUR = 3_600_000;
+const MINUTE = 60_000;
+const BALANCING = { spec: { interval: '1m', tolerance: '20%', maxMigrations: 100 } };
+const DRAIN = { action: 'Drain', nodes: ['pve3'] };
+
+const targetsOf = ({ proxmox }: PolicyWorld) => proxmox.requests.map(({ target }) => target);
+
+/** Returns a world whose Kubernetes was lost during a drain of pve3. */
+async function afterLoss(isReached: (world: PolicyWorld) => boolean) {
+  const world = createPolicyWorld();
+  for (const vmid of [900, 901]) world.proxmox.addGuest(vmid, 'pve3');
+  world.maintain(DRAIN);
+  expect(await world.run(HOUR, () => isReached(world))).to.equal(true);
+  world.api.remove(NODE_MAINTENANCES.kind, 'lab/kernel');
+  world.api.remove(PVE_CLUSTERS.kind, 'lab/lab');
+  world.putCluster();
+  world.setCluster('Ready');
+  world.restart();
+  const earlier = world.proxmox.requests.length;
+  return { world, newTargets: () => targetsOf(world).slice(earlier) };
+}
+
+describe('a drain that is restored without its status', () => {
+  it('keeps its node from a policy that is reconciled first', async () => {
+    const { world, newTargets } = await afterLoss(isComplete);
+    world.apply('lab', BALANCING);
+    world.maintain(DRAIN);
+    await world.run(5 * MINUTE);
+
+    expect(newTargets()).to.not.be.empty;
+    expect(newTargets()).to.not.include('pve3');
+  });
+
+  it('keeps its half-drained node from a policy, also while it waits for its former lock', async () => {
+    const { world, newTargets } = await afterLoss((each) => guestsOn(each, 'pve3').length === 1);
+    world.apply('lab', BALANCING);
+    world.maintain(DRAIN);
+    await world.run(5 * MINUTE);
+
+    expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
+    expect(newTargets()).to.not.be.empty;
+    expect(newTargets()).to.not.include('pve3');
+  });
+
+  it('goes before a restored drain that was waiting for it', async () => {
+    const { world, newTargets } = await afterLoss(isComplete);
+    world.maintain({ action: 'Drain', nodes: ['pve1'] }, 'next');
+    world.maintain(DRAIN);
+    await world.clock.advance(MINUTE);
+    await world.run(5 * MINUTE);
+
+    expect(newTargets()).to.deep.equal([]);
+    expect(maintenanceCondition(world, 'Complete')).to.equal('True Drained');
+  });
+});
+
+describe('a drain that has not begun', () => {
+  for (const [situation, spec] of [
+    ['is suspended', { suspend: true }],
+    ['waits for its window', { windows: [{ schedule: '0 0 29 2 *', duration: '5h' }] }],
+    ['has an invalid window', { windows: [{ schedule: '99 0 * * *', duration: '5h' }] }],
+  ] as const) {
+    it(`leaves its node to the policies while it ${situation}`, async () => {
+      const world = createPolicyWorld();
+      world.maintain({ ...DRAIN, ...spec });
+      world.apply('lab', BALANCING);
+      expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
+    });
+  }
+
+  it('leaves its node to the policies while a guest that cannot move blocks it', async () => {
+    const world = createPolicyWorld();
+    world.proxmox.addGuest(900, 'pve3');
+    world.proxmox.withLocalDisks.add(900);
+    world.maintain(DRAIN);
+    world.apply('lab', BALANCING);
+    expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
+  });
+
+  it("leaves its node to the policies while it waits for another drain's end", async () => {
+    const world = createPolicyWorld();
+    world.maintain({ action: 'Drain', nodes: ['pve4'] }, 'first');
+    expect(await world.run(HOUR, () => isComplete(world, 'first'))).to.equal(true);
+    world.proxmox.addGuest(900, 'pve3');
+    world.maintain(DRAIN);
+    world.apply('lab', BALANCING);
+    expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
+  });
+
+  it('does not wait for another such drain, if both nodes are empty', async () => {
+    const world = createPolicyWorld();
+    world.maintain(DRAIN);
+    world.maintain({ action: 'Drain', nodes: ['pve4'] }, 'next');
+    await world.run(MINUTE);
+    expect([stateOf(world, 'pve3'), stateOf(world, 'pve4', 'next')]).to.have.members(['Drained', 'Waiting']);
+  });
+
+  it('holds up no other maintenance if the cluster has no node of its name', async () => {
+    const world = createPolicyWorld();
+    world.maintain({ action: 'Drain', nodes: ['pve9'] }, 'typo');
+    world.maintain({ action: 'Drain', nodes: ['pve1'] });
+    expect(await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining')).to.equal(true);
+  });
+
+  it("lets a reboot finish its turn, although that has emptied the drain's node @extended", async () => {
+    const world = createPolicyWorld();
+    world.proxmox.addGuest(900, 'pve3');
+    world.maintain({ nodes: ['pve3', 'pve1'], onlyIf: 'Always' });
+    expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Drained')).to.equal(true);
+    world.maintain(DRAIN, 'drain');
+    expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Done')).to.equal(true);
+  });
+});
