@@ -189,7 +189,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
       const state = directory.get(objectKey(object));
       const other =
         state?.kind === 'Ready' ? state : (state?.reachable ?? { identity: object.status?.identity });
-      return isSameCluster({ ...physical, ...parseKey(key) }, { ...other, ...object.metadata });
+      return isSameCluster({ ...physical, ...parseKey(key) }, { ...other, ...object.metadata }, state);
     };
     const others = cached
       .list()

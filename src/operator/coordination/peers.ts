@@ -1,10 +1,11 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { type ObjectMeta, objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { outlivingEntries } from '../../migrations/record/displaced.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { type ClusterIdentity, isIdentityOf } from '../../proxmox/access/identity.ts';
 import { clusterKeyOf, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
+import type { ClusterDirectory, ClusterState } from './cluster-directory.ts';
 import type { ClusterSource } from './find-cluster.ts';
 
 /** The policies and maintenances on one Proxmox cluster are peers. Only one at a time migrates guests. */
@@ -45,23 +46,54 @@ interface ClusterInNamespace {
 /**
  * Whether two objects work on the same Proxmox cluster. An endpoint can claim to be any cluster. An object in
  * another namespace therefore counts only if both PveClusters have `IdentityProven`.
+ *
+ * @param otherState The last probe of the other object's PveCluster.
  */
-export function isSameCluster(own: ClusterInNamespace & ClusterIdentity, other: ClusterInNamespace): boolean {
-  if (other.namespace === own.namespace) return isIdentityOf(other.identity, own);
+export function isSameCluster(
+  own: ClusterInNamespace & ClusterIdentity,
+  other: ClusterInNamespace,
+  otherState: ClusterState | undefined,
+): boolean {
+  const { identity, namespace } = own;
+  if (other.namespace === namespace)
+    return isIdentityOf(other.identity, mayHaveChangedTo(identity, otherState) ? own : { identity });
   return other.identity === own.identity && own.identityProven && other.identityProven === true;
+}
+
+/**
+ * Whether a PveCluster's cluster may have changed to this identity too, so that the former identities apply to its
+ * records. They do not apply to the original of a restored copy, which still has the copy's former identity.
+ */
+function mayHaveChangedTo(identity: string, state: ClusterState | undefined): boolean {
+  if (state?.kind !== 'NotReady') return state === undefined || state.identity === identity;
+  return (
+    state.reachable?.identity === identity ||
+    ['ClusterChanged', 'CertificateUntrusted'].includes(state.reason)
+  );
+}
+
+/** Returns a peer's in-flight migrations on a cluster. */
+export function migrationsOnCluster(
+  peer: Peer,
+  cluster: ClusterInNamespace & ClusterIdentity,
+  directory: ClusterDirectory,
+): readonly MigrationEntry[] {
+  const { namespace } = peer.metadata;
+  return (peer.status?.migrations ?? []).filter((entry) =>
+    isSameCluster(cluster, { ...entry, namespace }, directory.get(clusterKeyOf(peer))),
+  );
 }
 
 /** Returns the other policies and maintenances on the same Proxmox cluster as `own`. */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
   const home = { ...physical, namespace: own.metadata.namespace };
-  const isHome = ({ namespace }: ObjectMeta, { identity, identityProven }: Partial<ClusterIdentity>) =>
-    isSameCluster(home, { namespace, identity, identityProven });
-  const entriesOf = ({ metadata, status }: Peer) =>
-    status?.migrations?.filter((entry) => isHome(metadata, entry)) ?? [];
+  const entriesOf = (object: Peer) => migrationsOnCluster(object, home, source.directory);
   const isNeighbour = (object: Peer) => {
     const state = source.directory.get(clusterKeyOf(object));
+    const { namespace } = object.metadata;
     const isOnCluster =
-      (state?.kind === 'Ready' && isHome(object.metadata, state)) || entriesOf(object).length > 0;
+      (state?.kind === 'Ready' && isSameCluster(home, { ...state, namespace }, state)) ||
+      entriesOf(object).length > 0;
     // This test runs for every object several times per reconcile, so it builds keys last.
     return isOnCluster && peerKey(object) !== peerKey(own);
   };

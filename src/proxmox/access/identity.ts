@@ -1,5 +1,6 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { unique } from '../../lib/collections.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import type { Corosync } from '../responses/cluster.ts';
 import { type BoundReader, type ProxmoxResponse, unlessError } from '../responses/reader.ts';
 import { list, partial, text } from '../responses/schema.ts';
@@ -12,6 +13,9 @@ export const certificates = list(partial({ filename: text(), pem: text() }));
 const MAX_PEM_LENGTH = 16 * 1024;
 /** 128 bits resist a forged key, and keep the commands that name two identities short. */
 const KEY_DIGITS = 32;
+
+/** A cluster that was restored from another one's /etc/pve has its identity. */
+export const ADVICE_FOR_A_COPY = `If one is a restored copy of the other, give the copy a new CA, as \`pvecm ca rotate\` on one of its nodes does: see ${manualUrl('docs/guides/proxmox.md#a-restored-copy')}.`;
 
 export interface ClusterIdentity {
   /**

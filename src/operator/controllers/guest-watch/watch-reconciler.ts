@@ -21,9 +21,9 @@ import {
   withAcceptance,
 } from '../../../migrations/watch/watch-record.ts';
 import { isMigratingAgain } from '../../../migrations/watch/watched-migrations.ts';
-import { isIdentityOf } from '../../../proxmox/access/identity.ts';
 import { clusterKeyOf, type StoredCluster } from '../../../resources/kinds.ts';
 import { activeMaintenanceNode } from '../../coordination/held-nodes.ts';
+import { migrationsOnCluster } from '../../coordination/peers.ts';
 import type { Services } from '../shared/services.ts';
 import type { AbandonedRuns } from './abandoned-runs.ts';
 
@@ -48,10 +48,10 @@ export async function reconcileWatch(
   const connection = state?.kind === 'Ready' ? state : state?.reachable;
   if (!object || !connection) return { kind: 'Done' };
   const { identity, proxmox } = connection;
+  const { namespace } = object.metadata;
   const inFlight = [...clusters.policies(), ...clusters.maintenances()]
-    .filter((owner) => owner.metadata.namespace === object.metadata.namespace)
-    .flatMap(({ status }) => status?.migrations ?? [])
-    .filter((entry) => isIdentityOf(entry.identity, connection));
+    .filter((owner) => owner.metadata.namespace === namespace)
+    .flatMap((owner) => migrationsOnCluster(owner, { ...connection, namespace }, clusters.directory));
   const context: WatchContext = {
     ...services,
     proxmox,

@@ -1,4 +1,4 @@
-import { type ConditionUpdate, failedConditions } from '../../../api/condition-updates.ts';
+import { type ConditionUpdate, failedConditions, findCondition } from '../../../api/condition-updates.ts';
 import { outcomeOfError } from '../../../api/error-outcomes.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
@@ -6,7 +6,12 @@ import { manualUrl } from '../../../lib/manual.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
-import { type ClusterIdentity, isIdentityOf } from '../../../proxmox/access/identity.ts';
+import {
+  ADVICE_FOR_A_COPY,
+  type ClusterIdentity,
+  isIdentityOf,
+  keyIn,
+} from '../../../proxmox/access/identity.ts';
 import { describeMissing } from '../../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../../proxmox/access/probe.ts';
 import { expiresSoon } from '../../../proxmox/access/token-expiry.ts';
@@ -41,7 +46,9 @@ export function clusterProblemOf(
   if (older !== undefined) {
     return {
       reason: 'DuplicateCluster',
-      message: `PveCluster '${name}' is ignored, because the older PveCluster '${older}' points to the same Proxmox cluster. To use '${name}', delete '${older}'. Otherwise, delete '${name}', and create the policies of '${name}' again for '${older}'.`,
+      message:
+        `PveCluster '${name}' is ignored, because the cluster of the older PveCluster '${older}' has the same name and CA. ${ADVICE_FOR_A_COPY} ` +
+        `If both are the same cluster, delete '${name}', and create the policies of '${name}' again for '${older}'. To use '${name}', delete '${older}' instead, which erases its history.`,
     };
   }
   return probe.quorate
@@ -155,12 +162,16 @@ export function olderDuplicate(
   all: readonly StoredCluster[],
 ): string | undefined {
   // Two PveClusters are probed one after the other, so the older one may still have the identity that both had.
-  const identities = [
-    found.identity,
-    ...(isIdentityOf(ownStatus?.identity, found) ? [ownStatus?.identity] : []),
-  ];
+  const former = isIdentityOf(ownStatus?.identity, found) ? ownStatus?.identity : undefined;
+  const hasNewCa = ![undefined, keyIn(found.identity)].includes(keyIn(former ?? ''));
+  // A PveCluster that still works with our former CA leads to the original of a restored copy.
+  const isOriginal = ({ status }: StoredCluster) =>
+    hasNewCa && findCondition(status?.conditions, 'Ready')?.status === 'True';
+  const isTwin = (other: StoredCluster) =>
+    other.status?.identity === found.identity ||
+    (former !== undefined && other.status?.identity === former && !isOriginal(other));
   const [oldest] = all
-    .filter(({ metadata, status }) => identities.includes(status?.identity) && compareAge(metadata, own) < 0)
+    .filter((other) => isTwin(other) && compareAge(other.metadata, own) < 0)
     .filter(({ metadata }) => metadata.uid !== own.uid && metadata.deletionTimestamp === undefined)
     .filter((other) => other.metadata.namespace === own.namespace || (found.identityProven && isInUse(other)))
     .sort((left, right) => compareAge(left.metadata, right.metadata));
