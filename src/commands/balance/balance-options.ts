@@ -299,11 +299,12 @@ export async function readBalanceOptions(
   const needsFile = !namesLogin(values, io.env);
   const use = { needsFile, hasOwnPolicy: values.policy !== undefined, isQuiet: run.quiet === true };
   const file = configFile === undefined ? {} : await readConfigFile(configFile, io, use);
+  const namedFile = configFile === undefined ? undefined : { name: nameOf(configFile), settings: file };
   const sources: readonly BalanceValues[] = [file, environment, values];
   // The printed command is `cslb balance`, and has no secret. Without a host, it might find another cluster's set-up.
   const impliesLocalhost = configFile === undefined && !namesCluster(values, io.env);
   return {
-    connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),
+    connection: connectionSettings(values, io, DEFAULT_CONNECTION, namedFile),
     run,
     configFile,
     origin,

@@ -87,7 +87,10 @@ export const CONNECTION_OPTIONS = {
   },
 } as const;
 
-export type ConnectionSettings = OptionValues<typeof CONNECTION_OPTIONS>;
+export type ConnectionSettings = OptionValues<typeof CONNECTION_OPTIONS> & {
+  /** The configuration file, and the options whose values come from it. */
+  readonly configured?: { readonly file: string; readonly options: readonly string[] };
+};
 
 /** How a command reaches the cluster: over HTTPS, or by running `pvesh` locally or over SSH. */
 export type Backend = (typeof CONNECTION_OPTIONS)['proxmox-backend']['choices'][number];
@@ -111,16 +114,17 @@ const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
 /**
  * Merges the connection settings from all sources. The command line overrides the environment, which
- * overrides `earlier` (defaults and a configuration file). Warns about secrets on the command line.
+ * overrides a configuration file and the defaults. Warns about secrets on the command line.
  * @throws OperatorError `Usage`
  */
 export function connectionSettings(
   commandLine: ConnectionSettings,
   io: Pick<CommandIo, 'env' | 'stderr'>,
-  ...earlier: readonly ConnectionSettings[]
+  defaults: ConnectionSettings = {},
+  file?: { readonly name: string; readonly settings: ConnectionSettings },
 ): ConnectionSettings {
   const environment = optionsInEnvironment(CONNECTION_OPTIONS, io.env);
-  const settings = mergeOptions(CONNECTION_OPTIONS, ...earlier, environment, commandLine);
+  const settings = mergeOptions(CONNECTION_OPTIONS, defaults, file?.settings ?? {}, environment, commandLine);
   const backend = backendOf(settings);
   if (backend !== 'https') rejectUnusedOptions(commandLine, backend);
   for (const name of secretsIn(commandLine)) {
@@ -130,7 +134,19 @@ export function connectionSettings(
         : `leave it out, ${backend} needs none`;
     io.stderr.write(`cslb: warning: all users of this machine can see --${name}; ${advice}.\n`);
   }
-  return settings;
+  if (!file) return settings;
+  const options = Object.keys(file.settings).filter((name) => !(name in environment || name in commandLine));
+  return { ...settings, configured: { file: file.name, options } };
+}
+
+/** Returns the name under which the user has given an option: its key in the configuration file, or else its flag. */
+export function nameOfSetting(
+  { configured }: ConnectionSettings,
+  name: keyof typeof CONNECTION_OPTIONS,
+): string {
+  return configured?.options.includes(name)
+    ? `\`${name.replaceAll('-', '_')}\` of ${configured.file}`
+    : `--${name}`;
 }
 
 /** Returns the names of the options whose values are secret. */

@@ -8,7 +8,7 @@ import { isFingerprint, type TlsTrust } from '../../proxmox/client/tls-agent.ts'
 import type { CommandIo } from '../command.ts';
 import { readText } from '../files/manifest-file.ts';
 import { stateDirectory } from '../files/state-directory.ts';
-import type { ConnectionSettings } from './connection-options.ts';
+import { type ConnectionSettings, nameOfSetting } from './connection-options.ts';
 import { knownFingerprints } from './known-certificates.ts';
 
 /** The settings that a client needs to connect over HTTPS. */
@@ -31,9 +31,11 @@ export async function readConnection(settings: ConnectionSettings, io: CommandIo
     ...(await trustOf(settings, endpoints, io)),
     proxy: proxyOf(settings),
     settingNames: {
-      endpoints: '--proxmox-node',
-      caCertificates: '--ca-file',
-      fingerprints: settings['trust-on-first-use'] ? knownCertificatesFile(io) : '--fingerprint',
+      endpoints: nameOfSetting(settings, 'proxmox-node'),
+      caCertificates: nameOfSetting(settings, 'ca-file'),
+      fingerprints: settings['trust-on-first-use']
+        ? knownCertificatesFile(io)
+        : nameOfSetting(settings, 'fingerprint'),
       token: '--token-id',
     },
   };

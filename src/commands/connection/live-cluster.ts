@@ -131,7 +131,7 @@ export function openHttpsClient(
 /** Adds command-line advice to a connection error. */
 async function withAdvice(
   error: unknown,
-  { endpoints, caCertificates, fingerprints = [] }: HttpsConnection,
+  { endpoints, caCertificates, fingerprints = [], settingNames }: HttpsConnection,
 ): Promise<unknown> {
   if (isOperatorError(error, 'CertificateUntrusted') && fingerprints.length === 0) {
     const shown = await Promise.all(endpoints.map(fetchFingerprint));
@@ -140,7 +140,8 @@ async function withAdvice(
     );
     if (pins.length === 0) return error;
     // A certificate must pass both checks, so a pin helps only without the CA.
-    const pinIt = caCertificates === undefined ? 'pin it' : 'remove --ca-file and pin it';
+    const pinIt =
+      caCertificates === undefined ? 'pin it' : `remove ${settingNames.caCertificates} and pin it`;
     const advice = `Or ${pinIt}, if \`pvenode cert info\` on the node shows the same: ${pins.join(' ')}`;
     return new OperatorError(error.code, `${error.message} ${advice}`, { cause: error });
   }
@@ -148,7 +149,7 @@ async function withAdvice(
     isOperatorError(error, 'Unreachable') &&
     (await Promise.all(endpoints.map(isUnknownHost))).every(Boolean)
   ) {
-    return invalidInput(`${error.message} Correct --proxmox-node.`, error);
+    return invalidInput(`${error.message} Correct ${settingNames.endpoints}.`, error);
   }
   return error;
 }

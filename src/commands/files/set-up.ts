@@ -138,7 +138,11 @@ async function readConnection(
   const needsFile = !selectsCluster(options, io.env) && !namesLogin(options, io.env);
   const file = await readConfigFile(configFile, io, { needsFile, hasOwnPolicy });
   const tokenId = options['token-id'] ?? optionsInEnvironment(CONNECTION_OPTIONS, io.env)['token-id'];
-  const connection = connectionSettings(options, io, DEFAULT_CONNECTION, withoutOtherSecret(file, tokenId));
+  const settings = withoutOtherSecret(file, tokenId);
+  const connection = connectionSettings(options, io, DEFAULT_CONNECTION, {
+    name: nameOf(configFile),
+    settings,
+  });
   return { configFile, connection, fileSettings: file };
 }
 
