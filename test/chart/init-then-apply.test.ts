@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { fetchFingerprint } from '../../src/proxmox/client/tls-agent.ts';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { initClusters } from '../support/commands/init-cluster.ts';
@@ -88,6 +89,39 @@ describe("kubectl cslb init, followed by the user's manifest", () => {
     const spec = { credentialsSecretRef, endpoints: cluster.endpoints.slice(1) };
     const manifest = { ...policyWith(undefined), kind: 'PveCluster', spec };
     expect(await specAfter(SERVER_SIDE, manifest)).to.deep.include(spec);
+  });
+
+  it('prints an undo without the existing objects, after --maintenance and after a new Secret', async () => {
+    const { cluster } = await setUp();
+    expect((await kubectlInit(lab, cluster, namespace, '--maintenance')).stderr)
+      .to.include('pveum role delete cslb-maintenance')
+      .and.not.include('kubectl delete');
+    await lab.kubectl(['delete', 'secret/lab-pve', '-n', namespace]);
+    const { stderr } = await kubectlInit(lab, cluster, namespace);
+    expect(stderr).to.include(`kubectl delete secret/lab-pve --namespace ${namespace}\n`);
+  });
+
+  it("names the Secret's CA after a new CA, and then the confirmation, and keeps the set-up", async () => {
+    const { cluster } = await setUp();
+    const ca = await cluster.simulator.control.rotateCa();
+    const fingerprint = await fetchFingerprint(cluster.endpoints[0] ?? '');
+    const init = async () =>
+      (await kubectlInit(lab, { ...cluster, fingerprint: fingerprint ?? '' }, namespace)).stderr;
+    const find = (pattern: RegExp, text: string) => pattern.exec(text)?.slice(1) ?? expect.fail(text);
+
+    const [key = '', secret = ''] = find(
+      /pve-root-ca\.pem into the key `(\S+)` of Secret \S+\/(\S+),/,
+      await init(),
+    );
+    const patch = JSON.stringify({ stringData: { [key]: ca } });
+    await lab.kubectl(['patch', 'secret', secret, '-n', namespace, '--patch', patch]);
+    const [confirmation = ''] = find(/`kubectl (annotate [^`]+same-cluster=[^`]+)`/, await init());
+    await lab.kubectl(confirmation.split(' '));
+
+    expect(await init())
+      .to.include('everything is already set up')
+      .and.include('Ready: Proxmox VE');
+    expect(cluster.tokens()).to.have.length(1);
   });
 
   it('leaves the owners of an existing policy as they are', async () => {

@@ -2,7 +2,7 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { type Accounts, pveumCommand, userOfToken } from '../../proxmox/access/account.ts';
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
-import { type AccountPlan, hasExpired, USER_COMMENT } from './account-plan.ts';
+import { type AccountPlan, hasExpired, hasRole, USER_COMMENT } from './account-plan.ts';
 
 /** Returns what the admin should know before a token is created. */
 export function accountWarnings(accounts: Accounts, plan: AccountPlan): readonly string[] {
@@ -26,15 +26,19 @@ export function accountWarnings(accounts: Accounts, plan: AccountPlan): readonly
   ]);
 }
 
-/**
- * Returns the `pveum` commands that remove what the init command created in this or an earlier run. The
- * commands that delete the user and its roles are returned separately, because deleting the user also deletes
- * any tokens that other installations use.
- */
-export function undoCommands({ users, acl }: Accounts, plan: AccountPlan) {
+/** The `pveum` commands that undo a run of init. */
+export interface AccountUndo {
+  readonly commands: readonly string[];
+  /** Deletes the user and its roles. That also deletes the tokens of other installations, which `listTokens` shows. */
+  readonly account?: { readonly listTokens: string; readonly commands: readonly string[] };
+}
+
+/** A run that creates a token is undone with its account, which an interrupted run may have created. */
+export function undoCommands(accounts: Accounts, plan: AccountPlan): AccountUndo {
+  if (!plan.changes.some(({ kind }) => kind === 'CreateToken'))
+    return { commands: undoGrants(accounts, plan) };
+  const { acl } = accounts;
   const user = userOfToken(plan.tokenId);
-  const existing = users.find(({ name }) => name === user);
-  if (existing && existing.comment !== USER_COMMENT) return undefined;
   const held = [
     ...grantedRoles(plan),
     ...acl.filter(({ ugid }) => ugid === user).map(({ roleid }) => roleid),
@@ -44,13 +48,31 @@ export function undoCommands({ users, acl }: Accounts, plan: AccountPlan) {
     .filter((role) => held.includes(role))
     .filter((role) => acl.every(({ ugid, roleid }) => roleid !== role || ugid.split('!')[0] === user));
   return {
-    token: pveumCommand({ kind: 'DeleteToken', tokenId: plan.tokenId }),
-    listTokens: commandLine('pveum', 'user', 'token', 'list', user),
-    account: [
-      commandLine('pveum', 'user', 'delete', user),
-      ...roles.map((role) => commandLine('pveum', 'role', 'delete', role)),
-    ],
+    commands: [pveumCommand({ kind: 'DeleteToken', tokenId: plan.tokenId })],
+    account: {
+      listTokens: commandLine('pveum', 'user', 'token', 'list', user),
+      commands: [commandLine('pveum', 'user', 'delete', user), ...roles.map(deleteRole)],
+    },
   };
+}
+
+/** Takes back the roles that an existing token has got. A role that its user had before may serve another token. */
+function undoGrants(accounts: Accounts, plan: AccountPlan): readonly string[] {
+  const revoke = (flag: string, holder: string) => {
+    const roles = grantedRoles(plan).filter((role) => !hasRole(accounts, holder, role));
+    return (
+      roles.length > 0 && commandLine('pveum', 'acl', 'delete', '/', '--roles', roles.join(), flag, holder)
+    );
+  };
+  return present([
+    revoke('--tokens', plan.tokenId),
+    revoke('--users', userOfToken(plan.tokenId)),
+    ...plan.changes.map((change) => change.kind === 'CreateRole' && deleteRole(change.role)),
+  ]);
+}
+
+function deleteRole(role: string): string {
+  return commandLine('pveum', 'role', 'delete', role);
 }
 
 function grantedRoles({ changes }: AccountPlan): readonly string[] {

@@ -101,7 +101,7 @@ export function hasExpired(
   return expiresAt !== undefined && expiresAt <= proxmoxTime;
 }
 
-function hasRole({ acl }: Accounts, userOrToken: string, role: string): boolean {
+export function hasRole({ acl }: Accounts, userOrToken: string, role: string): boolean {
   return acl.some(({ path, ugid, roleid }) => path === '/' && ugid === userOrToken && roleid === role);
 }
 

@@ -14,7 +14,7 @@ import { firstPolicyText, freePolicyPath } from '../files/init-files.ts';
 import { commandWithFile } from '../files/set-up.ts';
 import type { PlanPreview } from '../plan/plan-preview.ts';
 import { showPlan } from '../plan.ts';
-import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
+import { type ClusterAccess, type ClusterName, type Destination, lacksToken } from './destination.ts';
 import {
   fileHeader,
   parseSettings,
@@ -76,7 +76,9 @@ export async function openConfigFile(
       const heading = `Nothing was migrated. Your settings are in ${policy ?? file}. Next, review the plan:`;
       printSection(io, heading, [commandWithFile('plan', file, io.env)]);
     },
-    undo: `${commandLine('rm', '-f', ...ownFiles)} ${shellQuote(file)}.ca-*.pem`,
+    undo: lacksToken(stored)
+      ? `${commandLine('rm', '-f', ...ownFiles)} ${shellQuote(file)}.ca-*.pem`
+      : undefined,
   };
 }
 
@@ -127,7 +129,8 @@ async function connectionIn(content: unknown) {
   const { ca_file: caFile, proxmox_node: nodes } = fieldsOf(content);
   const path = textOf(caFile);
   const endpoints = [nodes].flat().flatMap((node) => textOf(node) ?? []);
-  return { endpoints, ca: path ? await readOptionalFile(path) : undefined };
+  if (!path) return { endpoints };
+  return { endpoints, ca: await readOptionalFile(path), caPlace: `${path}, which \`ca_file\` names` };
 }
 
 async function accessIn(document: Document, file: string): Promise<ClusterAccess> {

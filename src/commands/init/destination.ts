@@ -1,3 +1,4 @@
+import { invalidInput, type OperatorError } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import {
   isIdentityOf,
@@ -24,6 +25,11 @@ export interface ClusterAccess {
   readonly ca: string | undefined;
 }
 
+/** Whether no earlier run has got as far as storing a token. */
+export function lacksToken(stored: ClusterAccess | undefined): boolean {
+  return stored === undefined || stored.tokenSecret === PENDING_SECRET;
+}
+
 export interface ClusterName extends Omit<ProbedIdentity, 'identityProven'> {
   readonly name: string;
   /** The endpoints of the command line. Empty if init has logged in through pvesh, without `--endpoint`. */
@@ -33,6 +39,8 @@ export interface ClusterName extends Omit<ProbedIdentity, 'identityProven'> {
 /** What an earlier set-up connects to today, as far as it says so. */
 export interface KnownConnection {
   readonly ca?: string | undefined;
+  /** Where `ca` is stored, for messages. */
+  readonly caPlace?: string | undefined;
   readonly endpoints?: readonly string[] | undefined;
   /** The PveCluster's `status.identity`. */
   readonly identity?: string | undefined;
@@ -59,6 +67,33 @@ export function isCreatedFor(
   const isElsewhere = givenEndpoints.length > 0 && Boolean(known.endpoints?.length);
   const isConclusive = keyIn(recorded) !== undefined || recorded === `${name}/${caFingerprint}`;
   return isIdentityOf(recorded, cluster) && (isConclusive || !isElsewhere);
+}
+
+/**
+ * Returns the error for a file or an object that fails `isCreatedFor`. If it records this cluster's name, the cluster may
+ * only have got a new CA, and a second set-up would be wrong.
+ * @param elsewhere The advice for a set-up beside this one.
+ */
+export function foreignDestination(
+  { name, elsewhere }: { readonly name: string; readonly elsewhere: string },
+  recorded: string | undefined,
+  cluster: ClusterName,
+  known: KnownConnection,
+): OperatorError {
+  const cause = `${name} was not created by init for this cluster`;
+  if (recorded === undefined || !isIdentityOf(nameIn(recorded), cluster))
+    return invalidInput(`${cause}: ${elsewhere}.`);
+  return invalidInput(
+    `${cause}, or the cluster has got a new CA. If it has, ${howToAcceptNewCa(known)}. For another cluster, ${elsewhere}.`,
+  );
+}
+
+function howToAcceptNewCa({ ca = '', caPlace, identity }: KnownConnection): string {
+  if (keysOfProxmoxCas(ca).length > 0)
+    return `put its /etc/pve/pve-root-ca.pem into ${caPlace}, and run the command again`;
+  return identity === undefined
+    ? 'run the command again with one of the stored endpoints as HOST'
+    : "confirm that as the PveCluster's condition Ready says, and run the command again";
 }
 
 /** Returns the keys of a bundle's cluster CAs. A company's CA is left out, because it may serve many clusters. */
@@ -91,8 +126,8 @@ export interface Destination {
   finish(access: ClusterAccess): Promise<void>;
   /** Names the next command as the last line of the output, unless `finish` has named it. */
   printNextStep?(): void;
-  /** The shell command that removes what was stored. */
-  readonly undo: string;
+  /** The shell command that removes what this run adds. Undefined if it adds no file and no object. */
+  readonly undo: string | undefined;
 }
 
 /**

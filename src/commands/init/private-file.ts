@@ -11,7 +11,7 @@ import { SETTINGS_YAML } from '../balance/config-file.ts';
 import { userFile } from '../files/config-directory.ts';
 import { INIT_HEADER } from '../files/init-files.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
-import { type ClusterName, isCreatedFor, type KnownConnection } from './destination.ts';
+import { type ClusterName, foreignDestination, isCreatedFor, type KnownConnection } from './destination.ts';
 
 /**
  * Returns the path of a file in the user's configuration directory.
@@ -62,11 +62,9 @@ export async function readOwnFile(
 ): Promise<{ readonly document: Document; readonly wasSingleNode: boolean } | undefined> {
   const text = await readOptionalFile(file);
   if (text === undefined) return undefined;
-  const foreignFile = invalidInput(
-    `${file} was not created by init for this cluster: choose another file with ${flag}.`,
-  );
+  const place = { name: file, elsewhere: `choose another file with ${flag}` };
   const [mark] = text.split(INIT_HEADER)[1]?.split('\n') ?? [];
-  if (!mark?.endsWith(suffix)) throw foreignFile;
+  if (!mark?.endsWith(suffix)) throw foreignDestination(place, undefined, cluster, {});
   const recorded = mark.slice(0, mark.length - suffix.length);
   const document = await parseSettings(
     file,
@@ -74,7 +72,8 @@ export async function readOwnFile(
   );
   // Do not print the parser's errors, because they quote the file, which contains a secret.
   if (!document) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
-  if (!isCreatedFor(recorded, cluster, await connectionIn(document.toJS()))) throw foreignFile;
+  const known = await connectionIn(document.toJS());
+  if (!isCreatedFor(recorded, cluster, known)) throw foreignDestination(place, recorded, cluster, known);
   return { document, wasSingleNode: nameIn(recorded) !== cluster.name };
 }
 

@@ -27,9 +27,15 @@ import { type BoundReader, bind, orError } from '../../proxmox/responses/reader.
 import type { CommandIo } from '../command.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
 import { readText } from '../files/manifest-file.ts';
-import { accountWarnings, undoCommands } from './account-advice.ts';
+import { type AccountUndo, accountWarnings, undoCommands } from './account-advice.ts';
 import { type AccountPlan, featuresOf, planAccount } from './account-plan.ts';
-import { type ClusterAccess, type Destination, type OpenDestination, PENDING_SECRET } from './destination.ts';
+import {
+  type ClusterAccess,
+  type Destination,
+  lacksToken,
+  type OpenDestination,
+  PENDING_SECRET,
+} from './destination.ts';
 import { discoverEndpoints, MAX_ENDPOINTS } from './discovery.ts';
 import type { InitOptions } from './init-options.ts';
 import { logIn, type Session } from './login.ts';
@@ -61,8 +67,13 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
       const command = pveumCommand({ kind: 'DeleteToken', tokenId: replaced });
       printSection(io, 'Once nothing uses the old token, remove it on a node:', [command]);
     } else if (hasChanges) {
-      printSection(io, 'To undo the set-up:', present([destination.undo, undo?.token]));
-      if (undo) printSection(io, `Then, only if \`${undo.listTokens}\` shows no other token:`, undo.account);
+      const { commands = [], account } = undo ?? {};
+      const heading = lacksToken(destination.stored)
+        ? 'To undo the set-up:'
+        : 'To undo what this run has added:';
+      printSection(io, heading, present([destination.undo, ...commands]));
+      if (account)
+        printSection(io, `Then, only if \`${account.listTokens}\` shows no other token:`, account.commands);
     }
     destination.printNextStep?.();
   } finally {
@@ -82,9 +93,7 @@ async function readCluster(reader: BoundReader) {
   return { ...(await readIdentity(reader, corosync, [])), name, nodes };
 }
 
-async function planCredentials(
-  context: InitContext,
-): Promise<AccountPlan & { readonly undo?: ReturnType<typeof undoCommands> }> {
+async function planCredentials(context: InitContext): Promise<AccountPlan & { readonly undo?: AccountUndo }> {
   const { client, reader, existingToken, options, destination, io } = context;
   if (existingToken) {
     if (options.replacesToken)

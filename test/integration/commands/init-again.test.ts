@@ -44,6 +44,39 @@ describe('cslb init after an earlier run', () => {
     ]);
   });
 
+  /** Returns the commands that a run prints under a heading about undoing it. */
+  const undoIn = (output: string) => /^To undo .*\n((?: {2}.*\n)+)/m.exec(output)?.[1]?.trim().split(/\n +/);
+
+  it('undoes only the two roles that --maintenance has added', async () => {
+    await init('--yes');
+    const output = await init('--yes', '--maintenance');
+    expect(undoIn(output)).to.deep.equal([
+      `pveum acl delete / --roles cslb-maintenance,cslb-shutdown --tokens 'cslb@pve!${cluster.tokens()[0]?.id}'`,
+      'pveum acl delete / --roles cslb-maintenance,cslb-shutdown --users cslb@pve',
+      'pveum role delete cslb-maintenance',
+      'pveum role delete cslb-shutdown',
+    ]);
+    expect(output).to.not.include('pveum user');
+  });
+
+  it('leaves the roles of another installation alone in the undo of --maintenance', async () => {
+    await init('--yes');
+    await init('--yes', '--maintenance', '-c', join(files.folder, 'second.yaml'));
+    expect(undoIn(await init('--yes', '--maintenance'))).to.deep.equal([
+      `pveum acl delete / --roles cslb-maintenance,cslb-shutdown --tokens 'cslb@pve!${cluster.tokens()[0]?.id}'`,
+    ]);
+  });
+
+  it('removes no file in the undo of a new token, and prints no undo for new endpoints', async () => {
+    expect(undoIn(await init('--yes'))?.[0]).to.match(/^rm .*policy\.yaml/);
+    cluster.simulator.control.revokeToken(`cslb@pve!${cluster.tokens()[0]?.id}`);
+    const undo = undoIn(await init('--yes'));
+    expect(undo).to.deep.equal([`pveum user token remove cslb@pve ${cluster.tokens()[0]?.id}`]);
+    expect(await init('--yes', '--endpoint', cluster.host))
+      .to.include('replace the endpoints')
+      .and.not.match(/undo|pveum/);
+  });
+
   it('accepts its file from before `pvecm create`, and offers the endpoints of the new nodes once', async () => {
     await init('--yes', '--endpoint', cluster.host);
     const asCluster = readFileSync(configFile(), 'utf8');

@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import type { CommandIo } from '../../command.ts';
-import type { ClusterName, Destination } from '../destination.ts';
+import { type ClusterName, type Destination, lacksToken } from '../destination.ts';
 import { defaultFile, fileHeader, readOwnFile, writePrivateFile } from '../private-file.ts';
 import { printSection } from '../progress.ts';
 import {
@@ -34,11 +34,15 @@ export async function openExport(
   const existing = await readOwnFile(file, cluster, {
     flag: '--secret-file',
     suffix,
-    connectionIn: connectionInSecret,
+    connectionIn: (secret) => ({
+      ...connectionInSecret(secret),
+      caPlace: `the key \`ca.crt\` of ${file}, in Base64`,
+    }),
   });
+  const stored = existing && accessInSecret(existing.document.toJS());
   return {
     name: file,
-    stored: existing && accessInSecret(existing.document.toJS()),
+    stored,
     wasSingleNode: existing?.wasSingleNode ?? false,
     otherChanges(access) {
       requireValid(manifests.pveCluster(access));
@@ -57,6 +61,6 @@ export async function openExport(
         commandLine('kubectl', 'apply', '--server-side', '--filename', file),
       ]);
     },
-    undo: commandLine('rm', file),
+    undo: lacksToken(stored) ? commandLine('rm', file) : undefined,
   };
 }

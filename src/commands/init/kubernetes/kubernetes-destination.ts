@@ -6,7 +6,7 @@ import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
-import { isIdentityOf, nameIn } from '../../../proxmox/access/identity.ts';
+import { ADVICE_FOR_A_COPY, isIdentityOf, nameIn } from '../../../proxmox/access/identity.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_POLICIES,
@@ -17,7 +17,14 @@ import {
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
 import { currentPlan } from '../../kubectl/plan.ts';
-import { type ClusterAccess, type ClusterName, type Destination, isCreatedFor } from '../destination.ts';
+import {
+  type ClusterAccess,
+  type ClusterName,
+  type Destination,
+  foreignDestination,
+  isCreatedFor,
+  lacksToken,
+} from '../destination.ts';
 import { printSection, report } from '../progress.ts';
 import { type ChosenStrategy, warnOfKeptStrategy } from '../strategy.ts';
 import { handOver, leavePolicyToKubectl } from './hand-over.ts';
@@ -62,20 +69,25 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
     if (isOwn && options.findsEarlier)
       return openKubernetes(cluster, { ...options, ...earlier, findsEarlier: false });
     const place = `--name ${earlier.name}${earlier.namespace === namespace ? '' : ` --namespace ${earlier.namespace}`}`;
-    const advice = isOwn ? `add ${place}` : 'use it, or delete it first';
-    throw invalidInput(`PveCluster ${objectKey(duplicate)} already connects this cluster: ${advice}.`);
+    const advice = isOwn ? `add ${place}` : 'use it';
+    throw invalidInput(
+      `PveCluster ${objectKey(duplicate)} already connects this cluster: ${advice}. Two clusters count as one if they have the same name and CA. ${ADVICE_FOR_A_COPY}`,
+    );
   }
   let secret = await read(SECRETS, secretName);
   const pveCluster = await read<StoredCluster>(PVE_CLUSTERS, name);
   const policy = await read<StoredPolicy>(BALANCE_POLICIES, name);
-  const known = { ...connectionInSecret(secret), identity: pveCluster?.status?.identity };
+  const caPlace = `the key \`ca.crt\` of Secret ${namespace}/${secretName}`;
+  const known = { ...connectionInSecret(secret), caPlace, identity: pveCluster?.status?.identity };
   const foreign = [secret, pveCluster, policy].find(
     (each) => each && !isCreatedFor(markOf(each), cluster, known),
   );
   if (foreign) {
-    throw invalidInput(
-      `${foreign.kind} ${objectKey(foreign)} was not created by init for this cluster: choose another --name or --namespace.`,
-    );
+    const place = {
+      name: `${foreign.kind} ${objectKey(foreign)}`,
+      elsewhere: 'choose another --name or --namespace',
+    };
+    throw foreignDestination(place, markOf(foreign), cluster, known);
   }
   if (policy)
     warnOfKeptStrategy(io, `BalancePolicy ${namespace}/${name}`, policy.spec.strategy, options.strategy);
@@ -84,10 +96,16 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
     pveCluster !== undefined &&
     (options.replacesEndpoints || wasSingleNode) &&
     !isDeepStrictEqual(pveCluster.spec.endpoints, endpoints);
+  const storedAccess = secret && accessInSecret(secret);
+  const newObjects = present([
+    !policy && `bpol/${name}`,
+    !pveCluster && `pve/${name}`,
+    lacksToken(storedAccess) && `secret/${secretName}`,
+  ]);
 
   return {
     name: `Secret ${namespace}/${secretName}`,
-    stored: secret && accessInSecret(secret),
+    stored: storedAccess,
     wasSingleNode,
     endpointsInUse: pveCluster?.spec.endpoints,
     otherChanges(access) {
@@ -164,7 +182,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
         ],
       );
     },
-    undo: `kubectl delete bpol/${name} pve/${name} secret/${secretName} ${scope}`,
+    undo: newObjects.length > 0 ? `kubectl delete ${newObjects.join(' ')} ${scope}` : undefined,
   };
 }
 
