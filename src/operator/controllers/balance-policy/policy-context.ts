@@ -3,6 +3,7 @@ import { annotateCommand, retryCommand } from '../../../api/annotate-command.ts'
 import { APPROVE } from '../../../api/resource.ts';
 import { type LockedNode, readLockedNode } from '../../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../../maintenance/state/held-nodes.ts';
+import { describeGuestsInMode } from '../../../maintenance/state/maintenance-mode.ts';
 import { operatorPlanning } from '../../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../../migrations/watch/node-trust.ts';
 import type { EvaluationContext } from '../../../policy/evaluation/evaluation-context.ts';
@@ -115,7 +116,15 @@ export function createPolicyContext(
       },
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
-      notes: describeControlPlanesTogether,
+      notes: (livePlan) => [
+        ...describeGuestsInMode(livePlan, 'kubectl cslb', [
+          '--cluster',
+          record.object.spec.clusterRef.name,
+          '-n',
+          namespace,
+        ]),
+        ...describeControlPlanesTogether(livePlan),
+      ],
       approveCommand: (planId) =>
         annotateCommand({ resource: 'bpol', namespace, names: [name] }, { set: APPROVE, value: planId }),
       retryCommand: retry,
