@@ -8,7 +8,7 @@ export type PresentGuest = GuestReading & { readonly kind: 'Present' };
 /** What one reading says about a guest that ran before we touched it. */
 export type GuestState =
   | { readonly kind: 'Running' }
-  /** A user has stopped or paused the guest, or made it a template, or it sleeps by its own choice. */
+  /** A user has stopped or paused the guest, made it a template or moved it to another cluster, or it sleeps by its own choice. */
   | { readonly kind: 'Intended' }
   /** A backup, a snapshot or HA is working on the guest, so its state says nothing. */
   | { readonly kind: 'Busy' }
@@ -45,13 +45,17 @@ export function evidentState({
  */
 export async function readGuestState(
   { proxmox, signal }: Pick<MigrationContext, 'proxmox' | 'signal'>,
-  guest: GuestOnNode,
+  guest: GuestOnNode & { readonly source?: string | undefined },
   reading: PresentGuest,
   since: number,
 ): Promise<GuestState> {
   const state = evidentState(reading);
   if (state) return state;
   const cause = await proxmox.readDownCause(guest, since, signal);
+  // A migration that succeeds and leaves its guest here, stopped, went to another cluster. But HA, or a retreat to the
+  // source, brings a guest back without starting it at once.
+  const mayBeBack = reading.haManaged || (guest.node === guest.source && reading.lock === undefined);
+  if (cause.hasMigrated && reading.status === 'stopped' && !mayBeBack) return { kind: 'Intended' };
   switch (cause.kind) {
     case 'Intended':
       // HA stops a guest before it gives up on it, so that stop is no user's.

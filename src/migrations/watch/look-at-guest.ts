@@ -246,15 +246,17 @@ function hasNewHeartbeat(reading: PresentGuest, { heartbeatTime }: Sighting): bo
 
 /**
  * Allows for what stops or locks a watched guest without a task of the guest's own: its node's end, a backup job, and
- * a migration to that node. A harmed guest is spared these reads, because it may stay listed for days.
+ * a migration to that node. A harmed guest may stay listed for days, so it costs these reads only if it has a new lock.
  */
 async function readOtherCauses(
   context: LookContext,
   guest: ListedGuest,
   finding: GuestFinding,
 ): Promise<GuestFinding> {
-  if (finding.kind !== 'Suspect' || isHarmed(guest)) return finding;
-  const { state } = finding.harm;
+  if (finding.kind !== 'Suspect') return finding;
+  const { state, locked } = finding.harm;
+  if (isHarmed(guest))
+    return locked && !guest.locked && (await readIsMigrating(context, guest)) ? { kind: 'Busy' } : finding;
   const fate = state === 'Stopped' || state === 'Restarted' ? await readNodeFate(context, guest) : 'Up';
   if (fate === 'ShutDown') return { kind: 'Released' };
   if (fate === 'WentDown') return { ...finding, nodeWentDown: true };
@@ -262,8 +264,13 @@ async function readOtherCauses(
   const { cluster, quorate } = await context.readInventory();
   // A container that its migration has shut down cannot be started again without a quorum.
   if (!quorate && state === 'Stopped' && guest.restart !== undefined) return { kind: 'Busy' };
-  const { activeTask, backup } = cluster.guests.find(({ vmid }) => vmid === guest.vmid) ?? {};
-  if (activeTask !== undefined && isMigrateTask(activeTask)) return { kind: 'Busy' };
+  if (await readIsMigrating(context, guest)) return { kind: 'Busy' };
+  const backup = cluster.guests.find(({ vmid }) => vmid === guest.vmid)?.backup;
   const isInBackup = state === 'Stopped' && backup === 'Running';
   return isInBackup ? { ...finding, confirmMs: Math.max(finding.confirmMs, CONFIRM_MS.backup) } : finding;
+}
+
+async function readIsMigrating({ readInventory }: LookContext, guest: ListedGuest): Promise<boolean> {
+  const { guests } = (await readInventory()).cluster;
+  return guests.some(({ vmid, activeTask = '' }) => vmid === guest.vmid && isMigrateTask(activeTask));
 }

@@ -10,7 +10,13 @@ import { readLogTail } from '../tasks/task-log.ts';
 import { hasFailed, readTaskList, succeeded } from '../tasks/tasks.ts';
 
 /** Why a guest is stopped or paused on its node. */
-export type DownCause =
+export type DownCause = PowerCause & {
+  /** Set if a migration from this node has succeeded since the guest's last start or stop. */
+  readonly hasMigrated?: true;
+};
+
+/** What a guest's last start or stop says. */
+type PowerCause =
   /** A task is starting or stopping the guest right now. */
   | { readonly kind: 'Pending' }
   /** The guest's last start failed. `errorText` is the cause. */
@@ -38,14 +44,22 @@ export async function readDownCause(
   guest: GuestOnNode,
   since: number,
 ): Promise<DownCause> {
-  const tasks = (await readTasksSince(reader, guest, since))
-    // Skip the failed stop tasks that never reached the guest.
-    .filter(
-      ({ type, status }) =>
-        UP_TASK_TYPES.includes(type) ||
-        (DOWN_TASK_TYPES.includes(type) && (!hasFailed(status) || SHUTDOWN_TIMEOUT.test(status ?? ''))),
-    );
-  const newest = maxBy(tasks, ({ starttime }) => starttime);
+  const tasks = await readTasksSince(reader, guest, since);
+  // Skip the failed stop tasks that never reached the guest.
+  const powerTasks = tasks.filter(
+    ({ type, status }) =>
+      UP_TASK_TYPES.includes(type) ||
+      (DOWN_TASK_TYPES.includes(type) && (!hasFailed(status) || SHUTDOWN_TIMEOUT.test(status ?? ''))),
+  );
+  const newest = maxBy(powerTasks, ({ starttime }) => starttime);
+  const hasMigrated = tasks.some(
+    (task) =>
+      effectOf(task) === 'Leave' && succeeded(task.status) && task.starttime > (newest?.starttime ?? 0),
+  );
+  return { ...(await readPowerCause(reader, newest)), ...(hasMigrated && { hasMigrated }) };
+}
+
+async function readPowerCause(reader: BoundReader, newest: TaskEntry | undefined): Promise<PowerCause> {
   if (!newest) return { kind: 'Unexplained' };
   if (isRunning(newest)) return { kind: 'Pending' };
   if (DOWN_TASK_TYPES.includes(newest.type)) {

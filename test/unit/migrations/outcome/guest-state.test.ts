@@ -43,3 +43,23 @@ describe('readGuestState', () => {
       ).to.deep.equal(expected);
     });
 });
+
+describe('readGuestState for a guest that is still on its node after a successful migration', () => {
+  for (const [title, node, changes, kind] of [
+    ['is stopped on its target', 'pve2', {}, 'Intended'],
+    ['is stopped and locked on its source', 'pve1', { lock: 'migrate' }, 'Intended'],
+    ['has retreated to its source', 'pve1', {}, 'Down'],
+    ['HA has brought back', 'pve2', { haManaged: true, haState: 'started' }, 'Down'],
+    ['is paused', 'pve2', { status: 'paused' }, 'Down'],
+  ] as const)
+    it(`is ${kind} if it is a guest that ${title}`, async () => {
+      const reading = readingAt(60, { status: 'stopped', ...changes });
+      const state = await readGuestState(
+        lookContext({ hasMigrated: true }),
+        watched({ node }),
+        reading,
+        msAt(0),
+      );
+      expect(state.kind).to.equal(kind);
+    });
+});

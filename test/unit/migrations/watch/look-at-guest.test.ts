@@ -52,6 +52,18 @@ describe('lookAtGuest for a guest that does not run', () => {
       { reading: UNREACHABLE, guests: [] },
       { kind: 'Unreadable' },
     ],
+    [
+      'waits for the migration that has locked a harmed guest',
+      harmed(),
+      stopped({ reading: { lock: 'migrate' }, ...listedWith({ activeTask: 'qmigrate' }) }),
+      BUSY,
+    ],
+    [
+      'reports a new lock of a harmed guest that no task holds',
+      harmed(),
+      stopped({ reading: { lock: 'migrate' } }),
+      locked('Stopped', 20),
+    ],
     ['gives a stopped guest 20 s', watched(), stopped(), suspect('Stopped', 20)],
     [
       "releases a guest whose node's slow clock dates its shutdown before the migration",

@@ -69,6 +69,18 @@ describe('why a guest is down', () => {
       { kind: 'Intended', user: 'anna@pve' },
     ],
     ['another guest was stopped', [{ ...task(5, 'vzstop', 'OK'), id: '201' }], { kind: 'Unexplained' }],
+    [
+      'its second migration has succeeded since its start',
+      [task(5, 'vzstart', 'OK'), task(9, 'vzmigrate', 'migration aborted'), task(20, 'vzmigrate', 'OK')],
+      { kind: 'Unexplained', hasMigrated: true },
+    ],
+    ['its migration failed', [task(9, 'vzmigrate', 'migration aborted')], { kind: 'Unexplained' }],
+    ['HA was only asked to move it', [task(9, 'hamigrate', 'OK')], { kind: 'Unexplained' }],
+    [
+      'it has migrated away, and was started after its return',
+      [task(5, 'vzmigrate', 'OK'), task(60, 'vzstart', 'OK')],
+      { kind: 'Unexplained' },
+    ],
     ['a backup failed', [task(5, 'vzdump', 'job errors')], { kind: 'Unexplained' }],
   ];
   for (const [what, tasks, cause] of cases) {
