@@ -47,6 +47,8 @@ export interface Sighting {
   readonly wellProcessStart: number | undefined;
   /** Since when the guest has looked harmed, in Proxmox time. */
   readonly suspectSince: number | undefined;
+  /** Since when a harmed guest has been stopped by a user, in Proxmox time. */
+  readonly stoppedSince?: number | undefined;
   /** Whether the target of the guest's failed migration seems to be down. */
   readonly doubtsTarget?: boolean | undefined;
 }

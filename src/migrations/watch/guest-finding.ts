@@ -21,8 +21,8 @@ export type GuestFinding =
   | { readonly kind: 'Released' }
   /** A start on the new node after `leftTime` is not the guest's arrival, so it follows a crash. */
   | { readonly kind: 'Moved'; readonly node: string; readonly leftTime: number }
-  /** Another task or HA is working on the guest, or it is still booting. */
-  | { readonly kind: 'Busy' }
+  /** Another task or HA is working on the guest, or it is still booting. `stoppedSince` is set if a user may be repairing it. */
+  | { readonly kind: 'Busy'; readonly stoppedSince?: number }
   | { readonly kind: 'Unreadable' }
   | SuspectFinding;
 

@@ -27,8 +27,8 @@ interface HarmKind {
   /** The state, as a phrase that follows the guest's name. */
   readonly phrase: string;
   readonly pastPhrase: string;
-  /** The subcommands of `qm` or `pct` that bring the guest up. `start` works only if no process is left. */
-  readonly subcommands: readonly string[];
+  /** What brings the guest up. Most are subcommands of `qm` or `pct`. `start` works only if no process is left. */
+  readonly repair?: 'start' | 'resume' | 'reset' | 'StopAndStart' | 'ClearHaError';
   /** What looks the same, although it is no harm. */
   readonly doubt?: string;
 }
@@ -39,35 +39,37 @@ const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
   Stopped: {
     phrase: 'is stopped',
     pastPhrase: 'was found stopped',
-    subcommands: ['start'],
+    repair: 'start',
     doubt: POWER_OFF_DOUBT,
   },
-  Paused: { phrase: 'is paused', pastPhrase: 'was found paused', subcommands: ['resume'] },
+  Paused: { phrase: 'is paused', pastPhrase: 'was found paused', repair: 'resume' },
   IoError: {
     phrase: 'is paused by an I/O error',
     pastPhrase: 'was paused by an I/O error',
-    subcommands: ['resume'],
+    repair: 'resume',
   },
   Halted: {
     phrase: 'is halted by an error in QEMU',
     pastPhrase: 'was halted by an error in QEMU',
-    subcommands: ['stop', 'start'],
+    repair: 'StopAndStart',
   },
   Frozen: {
     phrase: 'is frozen',
     pastPhrase: 'was found frozen',
-    subcommands: ['reset'],
-    doubt:
-      'Its balloon driver has stopped reporting, so look at its console first. If QEMU itself hangs, stop and start the VM instead of resetting it.',
+    repair: 'reset',
+    doubt: 'Its balloon driver has stopped reporting, so look at its console first.',
   },
-  Locked: { phrase: 'runs, but is left locked', pastPhrase: 'ran, but was left locked', subcommands: [] },
+  Locked: { phrase: 'runs, but is left locked', pastPhrase: 'ran, but was left locked' },
   Restarted: {
     phrase: 'has crashed and was started again',
     pastPhrase: 'crashed and was started again',
-    subcommands: [],
     doubt: POWER_OFF_DOUBT,
   },
-  HaError: { phrase: "is in HA's error state", pastPhrase: "was in HA's error state", subcommands: [] },
+  HaError: {
+    phrase: "is in HA's error state",
+    pastPhrase: "was in HA's error state",
+    repair: 'ClearHaError',
+  },
 };
 
 /** Returns the state as a phrase that follows the guest's name, such as "is stopped and locked on pve2". */
@@ -79,14 +81,21 @@ function describeHarmState(
   return `${HARM_KINDS[state][tense]}${lock} on ${node}`;
 }
 
+/**
+ * HA's manager reads requests every ten seconds. Until it has read the first of two, it undoes or refuses the second.
+ * An entry does not show whether HA manages its guest, so every stop is followed by this pause.
+ */
+const AWAIT_HA = 'sleep 20';
+
 /** Returns the command line that brings the guest up on its node. Undefined if the guest needs none. */
-function repairCommand({ vmid, type, state, locked }: HarmOnNode): string | undefined {
-  const tool = type === 'qemu' ? 'qm' : 'pct';
-  const subcommands = present([locked && 'unlock', ...HARM_KINDS[state].subcommands]);
-  const commands = [
-    ...subcommands.map((subcommand) => `${tool} ${subcommand} ${vmid}`),
-    ...(state === 'HaError' ? haResetCommands({ type, vmid }) : []),
-  ];
+function repairCommand(guest: HarmOnNode): string | undefined {
+  const { vmid, type, state, locked } = guest;
+  const { repair } = HARM_KINDS[state];
+  const command = (subcommand: string) => `${type === 'qemu' ? 'qm' : 'pct'} ${subcommand} ${vmid}`;
+  const commands = locked ? [command('unlock')] : [];
+  if (repair === 'ClearHaError') commands.push(haResetCommands(guest).join(` && ${AWAIT_HA} && `));
+  else if (repair === 'StopAndStart') commands.push(command('stop'), AWAIT_HA, command('start'));
+  else if (repair) commands.push(command(repair));
   return commands.length === 0 ? undefined : commands.join(' && ');
 }
 
@@ -97,6 +106,12 @@ export function haResetCommands({
 }: Pick<HarmedGuest, 'type' | 'vmid'>): readonly [string, string] {
   const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
   return [`${command} disabled`, `${command} started`];
+}
+
+/** Says what to do if a frozen VM's reset fails, as it does if its QEMU process hangs. Undefined for any other guest. */
+function hangAdvice({ vmid, state, node }: HarmOnNode): string | undefined {
+  if (state !== 'Frozen') return undefined;
+  return `If the reset fails, run \`qm stop ${vmid} && ${AWAIT_HA} && qm start ${vmid}\` on ${node}.`;
 }
 
 /** Returns the message of a history entry whose guest was harmed. It has no command, because it outlives the harm. */
@@ -156,6 +171,7 @@ function describeHarmedGuest(guest: HarmedGuest): string {
     (!hasFailedToStart(guest) || nodeWentDown) && doubt,
     follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
     describeRetreat(guest) ?? (command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`),
+    hangAdvice(guest),
     describeStranding(guest),
   ]).join(' ');
 }
@@ -228,6 +244,7 @@ export function describePossibleHarm(guest: HarmedGuest, outlook: HarmOutlook = 
     describeFate(guest),
     OUTLOOKS[outlook],
     command && `If guest ${guest.vmid} ${check}, run \`${command}\` on ${guest.node}.`,
+    hangAdvice(guest),
   ]).join(' ');
 }
 

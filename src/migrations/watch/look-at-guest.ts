@@ -27,6 +27,10 @@ const RESET_MARGIN_MS = 15_000;
 /** How far two readings of one process's start may differ. Uptimes have whole seconds, and a response may be slow. */
 const SAME_PROCESS_MS = 4_000;
 
+/** The states whose repair stops the guest first, and how long it may then be down before its owner seems to want that. */
+const STOPPED_BY_REPAIR: readonly GuestHarm['state'][] = ['Halted', 'Frozen', 'HaError'];
+const MAX_REPAIR_MS = 60_000;
+
 /** Whether a VM's balloon driver has reported lately by any node's clock, so that a later silence is suspect. */
 export function sendsHeartbeats(reading: PresentGuest): boolean {
   return hasFreshHeartbeat(reading, MAX_HEARTBEAT_AGE_MS + MAX_NODE_CLOCK_SKEW_MS);
@@ -100,19 +104,38 @@ async function readFinding(
   const state = await readGuestState(context, guest, reading, tasksCountFrom(guest));
   switch (state.kind) {
     case 'Intended':
-      return { kind: awaitsHaOnSource(guest, reading) ? 'Busy' : 'Released' };
+      return awaitsHaOnSource(guest, reading) ? { kind: 'Busy' } : findingAfterStop(guest, reading, sighting);
     case 'Busy':
       return state;
     case 'Changing':
       // A harmed guest keeps its state while a user starts it.
       return isHarmed(guest) ? { kind: 'Busy' } : suspect(reading, harmIn(reading), STARTUP_TIMEOUT_MS);
     case 'Down': {
+      // Once a user has removed what blocked it, HA either starts the guest or reports an error.
+      const isUnblocked = wasStartBlocked(guest) && reading.haState === 'started' && !state.harm.locked;
+      if (isUnblocked && state.harm.state === 'Stopped') return { kind: 'Busy' };
       const confirmMs = awaitsHa(reading, state.harm) ? CONFIRM_MS.awaitsHa : CONFIRM_MS.usual;
       return suspect(reading, state.harm, confirmMs);
     }
     case 'Running':
       return await readRunningFinding(context, guest, reading, sighting);
   }
+}
+
+/**
+ * Judges a guest that a user has taken down. If that may be the first step of its repair, the work does not go on yet,
+ * because it could move the guest or reboot its node before the start. A process's first look does not wait.
+ */
+function findingAfterStop(
+  guest: ListedGuest,
+  { proxmoxTime }: PresentGuest,
+  sighting: Sighting | undefined,
+): GuestFinding {
+  if (!sighting || !isHarmed(guest) || !STOPPED_BY_REPAIR.includes(guest.state)) return { kind: 'Released' };
+  const { stoppedSince = proxmoxTime } = sighting;
+  return isRecent(stoppedSince, proxmoxTime, MAX_REPAIR_MS)
+    ? { kind: 'Busy', stoppedSince }
+    : { kind: 'Released' };
 }
 
 /** Judges a guest that runs: it may have crashed and been started again, be frozen, or be left locked. */
@@ -212,8 +235,13 @@ function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: Re
   const wasRecovered =
     (guest.nodeWentDown === true || guest.retreat !== undefined) && guest.node !== guest.target;
   if (guest.state === 'Restarted' || wasRecovered) return restart !== 'User';
-  // Starting a harmed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
-  return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && guest.state !== 'HaError';
+  // Starting a harmed guest is its repair, unless HA or the node's boot does it.
+  return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && !wasStartBlocked(guest);
+}
+
+/** Whether the guest is listed with HA's error state or with a lock. Only a user ends these, so a later start is a repair. */
+function wasStartBlocked(guest: ListedGuest): boolean {
+  return isHarmed(guest) && (guest.state === 'HaError' || guest.locked === true);
 }
 
 /**

@@ -162,6 +162,7 @@ async function storeLooks(
       wellProcessStart: look.wellProcessStart,
       // The container gets the usual time to show that its start has worked.
       suspectSince: isRestarted ? look.proxmoxTime : suspectSince,
+      stoppedSince: look.finding.kind === 'Busy' ? look.finding.stoppedSince : undefined,
       doubtsTarget: 'lostTarget' in look.finding,
     });
     // Nothing is known about the guest on its new node, so it is due at once.

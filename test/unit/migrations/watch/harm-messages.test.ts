@@ -17,7 +17,7 @@ describe('describeNewlyHarmed', () => {
     [{ state: 'Stopped' }, 'qm start 101'],
     [{ state: 'Paused' }, 'qm resume 101'],
     [{ state: 'IoError' }, 'qm resume 101'],
-    [{ state: 'Halted' }, 'qm stop 101 && qm start 101'],
+    [{ state: 'Halted' }, 'qm stop 101 && sleep 20 && qm start 101'],
     [{ state: 'Paused', locked: true }, 'qm unlock 101 && qm resume 101'],
   ] as const)
     it(`advises \`${command}\` for a guest with ${JSON.stringify(changes)}`, () =>
