@@ -65,7 +65,6 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
     guest.swappedBytes = 0;
     guest.balloonedBytes = 0;
   }
-  const isHalted =
-    ['paused', 'prelaunch', 'postmigrate', 'io-error'].includes(status) || guest.hanging !== undefined;
+  const isHalted = !['running', 'stopped'].includes(status) || guest.hanging !== undefined;
   guest.haltedSince = isHalted ? (guest.haltedSince ?? cluster.now()) : undefined;
 }

@@ -24,7 +24,7 @@ export interface Guest
   > {
   node: string;
   /** QEMU's run state for a VM. A container is only ever running or stopped. */
-  status: 'running' | 'stopped' | 'paused' | 'prelaunch' | 'postmigrate' | 'io-error';
+  status: 'running' | 'stopped' | 'paused' | 'prelaunch' | 'postmigrate' | 'io-error' | 'internal-error';
   /** The part of a VM that hangs, which its status does not show. */
   hanging: 'kernel' | 'qemu' | undefined;
   /** Since when a VM has done no work, because it hangs or is halted. */

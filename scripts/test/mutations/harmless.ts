@@ -219,7 +219,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/look-at-guest.ts',
-    counts: { hasFreshHeartbeat: 1, isSameProcess: 1, readHasBooted: 2, readOtherCauses: 1 },
+    counts: { hasFreshHeartbeat: 1, isSameProcess: 1, readHasBooted: 2 },
     reason: COMPARES_UNDEFINED,
   },
   {
