@@ -1,9 +1,10 @@
+import { capitalize } from '../../lib/text/sentence.ts';
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
 import { accountMemory } from '../load/memory-account.ts';
 import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
 import type { Cluster, Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
-import { hasTaskLock, unlockCommand } from '../model/guest-activity.ts';
+import { adviseOnOriginal, hasTaskLock, unlockCommand } from '../model/guest-activity.ts';
 import type { BalanceSettings, Companion, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
@@ -50,9 +51,8 @@ export function unreadNodeAdvice(node: string): string {
 function lockOrTaskObstacle(guests: readonly Guest[], reason: string): StepObstacle {
   const guest = guests.find((each) => each.lock !== undefined && !visibleTaskBlock(each));
   if (guest === undefined) return { kind: 'Task', reason };
-  const advice = hasTaskLock(guest)
-    ? `If a crashed task has left the lock, run \`${unlockCommand(guest)}\` on ${guest.node}.`
-    : undefined;
+  const unlock = `if a crashed task has left the lock, run \`${unlockCommand(guest)}\` on ${guest.node}`;
+  const advice = hasTaskLock(guest) ? `${capitalize(adviseOnOriginal(guest) ?? unlock)}.` : undefined;
   return { kind: 'Unexplained', reason, heldOn: guest.node, advice };
 }
 

@@ -17,18 +17,35 @@ export function unlockCommand({ type, vmid }: Guest): string {
   return `${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}`;
 }
 
-/**
- * Whether a guest is stopped, and nothing is at work that may start it. A guest with a task or a task's lock may be
- * stopped only for a moment, as in a backup in stop mode. The lock of a hibernated VM belongs to no task.
- */
-export function isStoppedAtRest(guest: Guest): boolean {
-  const { status, activeTask, settling } = guest;
-  return status === 'stopped' && activeTask === undefined && !settling && !hasTaskLock(guest);
+/** Returns the command that keeps a boot from starting the guest. A hibernated VM refuses it without `--skiplock`. */
+export function clearOnbootCommand({ type, vmid, lock }: Guest): string {
+  return `${type === 'qemu' ? 'qm' : 'pct'} set ${vmid} --onboot 0${lock === 'suspended' ? ' --skiplock 1' : ''}`;
 }
 
-/** Whether the guest is stopped, and its `onboot` decides whether a boot starts it. HA guests ignore `onboot`. */
+/**
+ * Returns the advice for a guest that looks like what `remote-migrate` leaves behind, as a phrase. Only its lock keeps
+ * such an original from starting beside its copy. Undefined for any other guest.
+ */
+export function adviseOnOriginal(guest: Guest): string | undefined {
+  if (guest.status !== 'stopped' || guest.lock !== 'migrate') return undefined;
+  const unlock = unlockCommand(guest);
+  return `it may be the original of a guest that has moved to another cluster, and must then stay off. If so, run \`${unlock} && ${clearOnbootCommand(guest)}\` on ${guest.node}, and delete it once you no longer need its disks. Otherwise, run \`${unlock}\``;
+}
+
+/**
+ * Whether a guest is stopped, and nothing is at work that may start it. A backup in stop mode starts its guest again,
+ * and its task may not name that guest. Any other lock without a task lasts, and even outlasts a boot.
+ */
+export function isStoppedAtRest({ status, activeTask, settling, lock }: Guest): boolean {
+  return status === 'stopped' && activeTask === undefined && !settling && lock !== 'backup';
+}
+
+/**
+ * Whether the guest is stopped, and its `onboot` decides whether a boot starts it. HA guests ignore `onboot`, and a
+ * task's lock makes the start fail.
+ */
 export function startsOnlyByOnboot(guest: Guest): boolean {
-  return isStoppedAtRest(guest) && !guest.template && !guest.ha;
+  return isStoppedAtRest(guest) && !guest.template && !guest.ha && !hasTaskLock(guest);
 }
 
 /**

@@ -4,7 +4,12 @@ import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import { withHiddenMemoryMoved } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
-import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
+import {
+  adviseOnOriginal,
+  hasTaskLock,
+  isStoppedAtRest,
+  unlockCommand,
+} from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -146,14 +151,24 @@ function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion): StayRe
 }
 
 /** Returns the commands that let a guest migrate again, if its problem will not clear by itself. */
-function unblockAdvice(guest: Guest, { impact }: NodeSurvey): string | undefined {
+function unblockAdvice(guest: Guest, survey: NodeSurvey): string | undefined {
+  // A lock comes first, because it makes the other commands fail.
+  if (hasLeftoverLock(guest, survey))
+    return (
+      adviseOnOriginal(guest) ?? `it has no running task, so remove the lock: \`${unlockCommand(guest)}\``
+    );
   if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
-  const { lock, activeTask, vmid, status } = guest;
+  const { vmid, status } = guest;
+  if (status !== 'paused') return undefined;
   // A process that a failed handover has left here passes for the VM after an offline migration, but its memory is outdated.
-  if (status === 'paused')
-    return `if a user has paused it on this node, resume it with \`qm resume ${vmid}\`; otherwise it may be a leftover of a failed migration, which \`qm stop ${vmid}\` ends`;
-  // Any backup on the node may hold the guest's lock, even a hung one.
-  const isLockInUse = lock === 'backup' && impact.backup !== undefined;
-  if (isLockInUse || activeTask !== undefined || !hasTaskLock(guest)) return undefined;
-  return `it has no running task, so remove the lock: \`${unlockCommand(guest)}\``;
+  return `if a user has paused it on this node, resume it with \`qm resume ${vmid}\`; otherwise it may be a leftover of a failed migration, which \`qm stop ${vmid}\` ends`;
+}
+
+/** Whether a guest has a task's lock, although no task of its node can hold that lock. */
+function hasLeftoverLock(guest: Guest, { impact }: NodeSurvey): boolean {
+  if (guest.activeTask !== undefined || !hasTaskLock(guest)) return false;
+  // A task does not name every guest that it locks. Of the tasks that hang, only a backup counts.
+  return guest.lock === 'backup'
+    ? impact.backup === undefined
+    : impact.tasks.length === impact.oldTasks.length;
 }

@@ -26,7 +26,7 @@ import {
   onlineNodes,
 } from '../../balancing/model/cluster.ts';
 import { isOpen, optOutOf } from '../../balancing/model/exclusions.ts';
-import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
+import { adviseOnOriginal, isHeldByBackup, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
@@ -44,6 +44,7 @@ import { adviseOnTools, isToolTie } from '../../balancing/model/tool-ties.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
+import { capitalize } from '../../lib/text/sentence.ts';
 import { adviseOnBlock, BLOCK_REMEDIES, MANAGED_GUEST_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
 import type { StuckPlan } from './candidate.ts';
 
@@ -216,11 +217,19 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
   }
   if (block === 'CoolingDown' && guest?.cooldownUntil && scope.settings.recentFailures?.guests.has(vmid))
     return { cause, remedy: 'That is its backoff after a failed migration.', awaitsBackoff: true };
-  if (block !== 'Locked') return { cause, remedy: adviseOnBlock(block, guest) };
+  if (block !== 'Locked' || !guest) return { cause, remedy: adviseOnBlock(block, guest) };
   const place = `on ${node}${secondGuest ? ', and likewise for the other guests' : ''}`;
+  return { cause, remedy: adviseOnLock(guest, place) };
+}
+
+/** Says what ends a guest's lock. An unlock is advised only if nothing is known to need that lock. */
+function adviseOnLock(guest: Guest, place: string): string {
+  const { lock, vmid, activeTask } = guest;
+  if (activeTask !== undefined) return BLOCK_REMEDIES.BusyWithTask;
   // `pct mount` sets this lock without a task, and `pct unlock` would leave the volumes mounted.
-  if (guest?.lock === 'mounted')
-    return { cause, remedy: `Once nobody needs its mounted volumes, run \`pct unmount ${vmid}\` ${place}.` };
-  const tool = guest?.type === 'lxc' ? 'pct' : 'qm';
-  return { cause, remedy: `If no task holds the lock any more, run \`${tool} unlock ${vmid}\` ${place}.` };
+  if (lock === 'mounted')
+    return `Once nobody needs its mounted volumes, run \`pct unmount ${vmid}\` ${place}.`;
+  if (lock === 'suspended') return `To end its hibernation, run \`qm start ${vmid}\` ${place}.`;
+  const unlock = `if no task holds the lock any more, run \`${unlockCommand(guest)}\` ${place}`;
+  return `${capitalize(adviseOnOriginal(guest) ?? unlock)}.`;
 }

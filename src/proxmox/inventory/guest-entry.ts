@@ -17,7 +17,7 @@ import { isMigrateTask, parseVmid } from '../responses/upid.ts';
 import { backupStateOf, mayBackUp } from '../tasks/backups.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import type { ClusterReads } from './cluster-reads.ts';
-import { activeTasks } from './running-migration.ts';
+import { activeTasks, lockingTask } from './running-migration.ts';
 
 /**
  * How long a change takes to show in PVE's statistics. This covers two reporting intervals of pvestatd, PVE's
@@ -166,7 +166,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     ha: context.ha.serviceOf(vmid, entry.hastate),
     replicationTargets: jobs?.map(({ target }) => target),
     ...(disabled.length > 0 && { disabledReplicationTargets: disabled }),
-    activeTask: context.activeTasks.get(vmid),
+    activeTask: context.activeTasks.get(vmid) ?? lockingTask(entry, context.running),
     ...(backup && { backup }),
     ...statsOf(entry),
     ...(hasArrived &&

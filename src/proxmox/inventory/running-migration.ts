@@ -7,7 +7,7 @@ import {
 } from '../../balancing/model/cluster.ts';
 import { indexBy } from '../../lib/collections.ts';
 import { type ClusterMember, isRunning, type TaskEntry } from '../responses/cluster.ts';
-import { isGuest, type ResourceEntry } from '../responses/cluster-resources.ts';
+import { type GuestResource, isGuest, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { guestTypeOfTask, isMigrateTask, parseUpid, parseVmid } from '../responses/upid.ts';
 import type { MigrateTask } from '../tasks/tasks.ts';
 
@@ -42,6 +42,22 @@ export function activeTasks(running: readonly TaskEntry[]): ReadonlyMap<number, 
     if (!active.has(vmid) || isMigrateTask(task.type)) active.set(vmid, task.type);
   }
   return active;
+}
+
+/** The lock that each task sets on a guest that its ID does not name: a new clone, or the guests that trade a volume. */
+const UNNAMED_GUEST_LOCKS: Readonly<Record<string, string>> = {
+  qmclone: 'clone',
+  vzclone: 'create',
+  move_volume: 'disk',
+};
+
+/** Returns the type of a task on the guest's node that may hold its lock, although that task does not name the guest. */
+export function lockingTask(
+  { node, lock }: GuestResource,
+  running: readonly TaskEntry[],
+): string | undefined {
+  if (!lock) return undefined;
+  return running.find((task) => task.node === node && UNNAMED_GUEST_LOCKS[task.type] === lock)?.type;
 }
 
 /**
