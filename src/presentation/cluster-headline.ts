@@ -1,5 +1,4 @@
 import { findCondition } from '../api/condition-updates.ts';
-import { endsDrain } from '../api/maintenance-actions.ts';
 import { isRebooting } from '../api/node-states.ts';
 import { hasEmergencyStop, isDraft, isSuspended } from '../api/suspension.ts';
 import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
@@ -7,8 +6,7 @@ import { countOf, present } from '../lib/text/listing.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type ProblemView, SEVERITY_INDICATORS } from './cluster-view.ts';
-import { describeOpenMaintenances } from './maintenance-headline.ts';
-import { describePosition } from './maintenance-progress.ts';
+import { describeOpenMaintenances, describeTurn } from './maintenance-headline.ts';
 import { type MovabilitySummary, movabilityText, summarizeMovability } from './movability-summary.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
@@ -26,7 +24,7 @@ import {
   readyWarnings,
   type SuspensionNote,
 } from './readiness.ts';
-import { isBlockedAhead, isMaintaining } from './view-maintenance.ts';
+import { isBlockedAhead, isMaintaining, turnIndicator } from './view-maintenance.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
@@ -44,6 +42,11 @@ const HIDES_ACTIVITY: readonly ProblemView['kind'][] = [
 
 export function hidesActivity(problems: readonly ProblemView[]): boolean {
   return problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind));
+}
+
+/** Whether a command offers to approve the plan. Like the web UI, it does not while a problem hides the policy's activity. */
+export function asksForApproval(policy: PolicyFacts, problems: readonly ProblemView[]): boolean {
+  return approvalState(policy) === 'Awaited' && !hidesActivity(problems);
 }
 
 /** What differs between the views of a cluster. */
@@ -157,14 +160,11 @@ function describeActivity(
   const { name, policy } = facts;
   const maintenance = leadingMaintenance(facts);
   if (maintenance) {
-    const position = describePosition(maintenance);
-    const work = endsDrain(maintenance.spec.action) ? 'is getting its guests back' : 'is in maintenance';
-    const headline = `${maintenance.status?.node} of ${name} ${work}${position ? ` (${position})` : ''}.`;
     // A maintenance's problem has the message of its Ready condition.
     const isProblem = maintenanceProblems(maintenance).length > 0;
     return {
-      indicator: 'Working',
-      headline,
+      indicator: turnIndicator(maintenance),
+      headline: describeTurn(maintenance, facts),
       why: isProblem ? '' : maintenanceMessage(maintenance, noteOf),
     };
   }

@@ -95,6 +95,8 @@ export interface GuestFate {
   readonly phrase: string;
   /** Whether the policy's plan and reasons do not apply to the guest meanwhile. */
   readonly overrulesPolicy: boolean;
+  /** Whether to say when the guest's node was last read, because somebody may move it while the work stands still. */
+  readonly isDated?: boolean;
 }
 
 export interface PlanHeading {

@@ -9,13 +9,19 @@ import { activeNode } from '../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { GuestFate } from './cluster-view.ts';
 import { movesGuest } from './guest-migrations.ts';
+import { activityOf } from './maintenance-activity.ts';
 import { shutDownVmids } from './maintenance-progress.ts';
-import { describePause, readyOf } from './readiness.ts';
+import { describePause } from './readiness.ts';
 import { isRunning } from './view-maintenance.ts';
 
 /** Returns what a maintenance does with guests. The first fate that matches a guest is the most exact one. */
 export function guestFates(maintenance: StoredMaintenance, now: number): readonly GuestFate[] {
-  return isDraft(maintenance) ? [] : [...failures(maintenance, now), ...intentions(maintenance)];
+  if (isDraft(maintenance)) return [];
+  const { kind } = activityOf(maintenance);
+  return [...failures(maintenance, now), ...intentions(maintenance)].map((fate) => ({
+    ...fate,
+    isDated: kind === 'Paused' || (kind === 'Waiting' && fate.from !== undefined),
+  }));
 }
 
 /** Names the failure that delays a guest, on either way. The maintenance itself lists only its consequence, such as a cooldown. */
@@ -62,7 +68,7 @@ function departures(maintenance: StoredMaintenance, node: MaintainedNode): reado
   const isReboot = rebootsNodes(spec.action);
   // A policy goes on balancing the nodes of a reboot that has not begun.
   const place = { from, overrulesPolicy: !isReboot || isRunning(maintenance) };
-  const isImminent = state === 'Draining' && !isSuspended(maintenance);
+  const isImminent = state === 'Draining' && activityOf(maintenance).kind === 'Working';
   const verb = isImminent ? 'is about to leave' : 'has to leave';
   const leaving = { ...place, kind: 'Leaving', phrase: `${verb} ${from} for ${owner}` } as const;
   const blocked = (reason: string | undefined): GuestFate => ({
@@ -90,8 +96,7 @@ function departures(maintenance: StoredMaintenance, node: MaintainedNode): reado
 }
 
 function returns(maintenance: StoredMaintenance, turn: MaintainedNode | undefined): readonly GuestFate[] {
-  const isAtWork = readyOf(maintenance).reason === 'Maintaining' && !isSuspended(maintenance);
-  const isImminent = turn?.state === 'Returning' && isAtWork;
+  const isImminent = turn?.state === 'Returning' && activityOf(maintenance).kind === 'Working';
   const verb = isImminent ? 'is about to return' : 'is waiting to return';
   return byHome(guestsDueToReturn(maintenance)).map(({ to, vmids }) => ({
     kind: 'Returning',

@@ -53,7 +53,7 @@ export interface GuestStory {
   readonly facts: readonly GuestFact[];
   /** The policy's view of the guest's rules and targets. Undefined unless the guest's report still applies. */
   readonly explanation: GuestExplanation | undefined;
-  /** When the policy made its report, because somebody may have moved the guest since. Set only if the policy speaks. */
+  /** When the policy made its report, because somebody may have moved the guest since. Set only if a fact rests on that report. */
   readonly lastSeen: string | undefined;
   /** The guest's last migration. */
   readonly past: readonly GuestFact[];
@@ -109,7 +109,8 @@ export function tellGuestStory(
     ...policyFacts,
     ...(report || isOutdated ? [] : blockedFacts(vmid, sources)),
   ];
-  const isDated = report && !hasMoved && policyFacts.length > 0 && work.reportTime !== undefined;
+  const isDated =
+    report && !hasMoved && (fate?.isDated || policyFacts.length > 0) && work.reportTime !== undefined;
   const isKnown = facts.length > 0 || isDone || hasMoved;
   return {
     title: report && `${guestLabel(report)} on ${node}`,

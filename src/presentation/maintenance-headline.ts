@@ -7,6 +7,8 @@ import { areAllNodesDone } from '../maintenance/homes/last-round.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { ClusterView } from './cluster-view.ts';
+import { activityOf } from './maintenance-activity.ts';
+import { describePosition } from './maintenance-progress.ts';
 import { describePause, readyOf } from './readiness.ts';
 import { hasPowerOffRisk, isOpen } from './view-maintenance.ts';
 
@@ -22,6 +24,17 @@ export function describeOpenMaintenances(facts: ClusterFacts): Statement | undef
   const sentences = statements.slice(0, MAX_NAMED_MAINTENANCES).map(({ headline }) => headline);
   const hasWarning = statements.some(({ indicator }) => indicator === 'Warning');
   return { indicator: hasWarning ? 'Warning' : 'Paused', headline: sentences.join(' ') };
+}
+
+/** Describes a maintenance in which a node has its turn. */
+export function describeTurn(maintenance: StoredMaintenance, facts: ClusterFacts): string {
+  const { kind } = activityOf(maintenance);
+  const isReturn = endsDrain(maintenance.spec.action);
+  if (kind === 'Paused' || (kind === 'Waiting' && isReturn))
+    return describeMaintenance(maintenance, facts).headline;
+  const position = describePosition(maintenance);
+  const work = isReturn ? 'is getting its guests back' : 'is in maintenance';
+  return `${maintenance.status?.node} of ${facts.name} ${work}${position ? ` (${position})` : ''}.`;
 }
 
 function describeMaintenance(maintenance: StoredMaintenance, facts: ClusterFacts): Statement {
@@ -40,7 +53,8 @@ function describeMaintenance(maintenance: StoredMaintenance, facts: ClusterFacts
 }
 
 function describeWait(maintenance: StoredMaintenance): string {
-  if (isSuspended(maintenance)) return `is ${describePause(maintenance)}`;
+  const activity = activityOf(maintenance);
+  if (activity.kind === 'Paused') return `is ${activity.pause}`;
   return readyOf(maintenance).reason === 'OutsideWindow' ? 'waits for its window' : 'is waiting';
 }
 

@@ -45,14 +45,13 @@ export function viewClusters(objects: VisibleObjects, now: number): readonly Clu
 function viewStoredCluster(facts: StoredClusterFacts, now: number): ClusterView {
   const { id, clusterKey, policy, reports } = facts;
   const view = viewCluster(facts, now);
-  const showsPolicyPlan = view.plan !== undefined && view.plan.maintenance === undefined;
   return {
     ...view,
     ...headingFields(facts, view, now),
     id,
     clusterKey,
     reportsVersion: reports.map(({ metadata }) => metadata.resourceVersion).join(),
-    approvable: policy && showsPolicyPlan ? approvablePlan(policy, now) : undefined,
+    approvable: policy && leadingPlan(facts, view) ? approvablePlan(policy, now) : undefined,
   };
 }
 

@@ -26,6 +26,7 @@ import {
   type MaintenanceView,
   SEVERITY_INDICATORS,
 } from './cluster-view.ts';
+import { activityOf, type MaintenanceActivity } from './maintenance-activity.ts';
 import { describeKernelChange, describePosition, downGuests } from './maintenance-progress.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { describePause, maintenanceMessage, readyOf } from './readiness.ts';
@@ -50,10 +51,14 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     indicator: indicatorOf(maintenance),
     message: maintenanceMessage(maintenance),
     nodes: (status.nodes ?? []).map((node) => ({
-      ...viewNode(node, spec),
+      ...viewNode(node, spec, activityAt(node, maintenance)),
       ...(node.state === 'Returning' &&
         isGateAhead(maintenance, 'AfterReboot', node.name) && { state: 'is back' }),
-      ...(gate?.node === node.name && { state: `waits at ${GATES[gate.name].phrase}`, isActive: false }),
+      ...(gate?.node === node.name && {
+        state: `waits at ${GATES[gate.name].phrase}`,
+        isActive: false,
+        since: node.since,
+      }),
       ...((isQuotedByReady(node, maintenance) || isBlockedIn(preview, node)) && { isMessageQuoted: true }),
     })),
     ...(preview && { preview: viewPreview(preview, spec, remedyInReady(maintenance, preview)) }),
@@ -66,6 +71,13 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     ...(isFinished(maintenance) && !isResumable(maintenance) && { isFinished: true }),
     ...(rebootsNodes(spec.action) && !isOpen(maintenance) && { isIdle: true }),
   };
+}
+
+/** Returns the maintenance's activity, but without the end of a wait that is about another node. */
+function activityAt(node: MaintainedNode, maintenance: StoredMaintenance): MaintenanceActivity {
+  const activity = activityOf(maintenance);
+  const isOwnWait = isInProgress(node) || node.reason === readyOf(maintenance).reason;
+  return activity.kind === 'Waiting' && !isOwnWait ? { ...activity, until: undefined } : activity;
 }
 
 /** Whether a node has its turn. A node that is only kept empty has none. */
@@ -148,16 +160,23 @@ function isQuotedByReady(node: MaintainedNode, maintenance: StoredMaintenance): 
   const { reason } = readyOf(maintenance);
   const { nodes = [], node: active } = maintenance.status ?? {};
   if (reason === 'NodeFailed') return node === nodes.find(({ state }) => state === 'Failed');
+  if (reason === 'Suspended' && node.reason === reason) return true;
   if (node.name !== active) return endsDrain(maintenance.spec.action) || reason === 'Drained';
   const isAtWork = node.state === 'Draining' || node.state === 'Settling';
   return reason === node.reason || (reason === 'Maintaining' && isAtWork);
+}
+
+/** Returns the icon of a maintenance in which a node has its turn. A wait within a turn is part of the work. */
+export function turnIndicator(maintenance: StoredMaintenance): Indicator {
+  const isAtRest = activityOf(maintenance).kind === 'Paused' && !maintenance.status?.migrations?.length;
+  return isAtRest ? 'Paused' : 'Working';
 }
 
 function indicatorOf(maintenance: StoredMaintenance): Indicator {
   const { status = {} } = maintenance;
   const [problem] = maintenanceProblems(maintenance);
   if (problem) return SEVERITY_INDICATORS[problem.severity];
-  if (status.node !== undefined) return 'Working';
+  if (status.node !== undefined) return turnIndicator(maintenance);
   if (isSuspended(maintenance)) return 'Paused';
   if (!isComplete(maintenance.status)) return 'Paused';
   const needsAttention = (node: MaintainedNode) => node.guestsLeft !== undefined || hasPowerOffRisk(node);
@@ -179,9 +198,30 @@ const STATES: Readonly<Record<MaintainedNode['state'], { readonly label: string;
   Failed: { label: 'has failed', done: 0 },
 };
 
-function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNodeView {
+/** Returns the label of a node's state, which says so if the node's drain or return does not go on at present. */
+function describeState({ state }: MaintainedNode, activity: MaintenanceActivity): string {
+  if (activity.kind === 'Waiting') {
+    const waits = activity.until === undefined ? 'waits' : `waits until ${activity.until}`;
+    if (state === 'Draining') return `${waits} to go on draining`;
+    if (state === 'Returning') return `${waits} to get its guests back`;
+    if (state === 'Waiting' && activity.until !== undefined) return waits;
+  }
+  if (activity.kind === 'Paused' && state === 'Draining') return `has ${activity.pause} draining`;
+  if (activity.kind === 'Paused' && state === 'Returning')
+    return `has ${activity.pause} getting its guests back`;
+  return STATES[state].label;
+}
+
+function viewNode(
+  node: MaintainedNode,
+  spec: NodeMaintenanceSpec,
+  activity: MaintenanceActivity,
+): MaintainedNodeView {
   const { name, state, since, message, guestsLeft, doneTime } = node;
   const view = { name, message, isFailed: state === 'Failed', isActive: false };
+  const isAtWork = isInProgress(node) && activity.kind === 'Working';
+  // The age of a stage that does not go on would look like a running clock.
+  const showsAge = state !== 'Waiting' && (isAtWork || !isInProgress(node));
   if (endsDrain(spec.action) && state === 'Done')
     return {
       ...view,
@@ -193,11 +233,11 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   if (endsDrain(spec.action))
     return {
       ...view,
-      state: STATES[state].label,
+      state: describeState(node, activity),
       done: 0,
       stages: 1,
-      isActive: isInProgress(node),
-      ...(state !== 'Waiting' && { since }),
+      isActive: isAtWork,
+      ...(showsAge && { since }),
     };
   if (state === 'Done' && doneTime === undefined)
     return { ...view, state: 'needs no reboot', done: 0, stages: 0 };
@@ -206,7 +246,9 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   const { done } = STATES[isInterrupted ? 'Returning' : state];
   // Guests that the reboot shuts down still run on a node that no guest has to leave.
   const stage =
-    state === 'Drained' && rebootsNodes(spec.action) ? 'is ready for its reboot' : STATES[state].label;
+    state === 'Drained' && rebootsNodes(spec.action)
+      ? 'is ready for its reboot'
+      : describeState(node, activity);
   const label = isInterrupted ? `${stage}, and its guests have yet to return` : stage;
   const kernels = describeKernelChange(node);
   return {
@@ -215,8 +257,8 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
     done: Math.min(stages, done),
     stages,
     ...(kernels !== undefined && { kernels }),
-    isActive: done < stages && isInProgress(node),
-    ...(state !== 'Waiting' && { since: state === 'Done' ? doneTime : since }),
+    isActive: done < stages && isAtWork,
+    ...(showsAge && { since: state === 'Done' ? doneTime : since }),
   };
 }
 

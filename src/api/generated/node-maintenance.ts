@@ -360,6 +360,19 @@ export interface NodeMaintenanceStatus {
     )[];
   }[];
   /**
+   * Present while the maintenance waits until a known time, and is not stalled.
+   */
+  readonly wait?: {
+    /**
+     * The wait's reason. The wait applies only while the condition Ready has it.
+     */
+    readonly reason: string;
+    /**
+     * When the wait ends.
+     */
+    readonly until: string;
+  };
+  /**
    * Operator's bookkeeping. Where the guests of `history` and `homes` were when the cluster was last read.
    */
   readonly places?: {

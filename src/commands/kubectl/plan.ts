@@ -3,10 +3,11 @@ import { isAboutPermission } from '../../balancing/model/block.ts';
 import { partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { type ClusterFacts, type FactsWithPolicy, factsOfPolicy } from '../../presentation/cluster-facts.ts';
+import { asksForApproval } from '../../presentation/cluster-headline.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
-import { approvalState, readyRemarks } from '../../presentation/readiness.ts';
+import { readyRemarks } from '../../presentation/readiness.ts';
 import { describePlanExpiry, describePlanState, relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan, viewPolicyPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -87,7 +88,7 @@ async function planSections(
       ...present([view.outlook, describePlanExpiry(heading, readerAt(io))]).flatMap((line) => wrap(line)),
       ...activity,
     ],
-    approvalState(policy) === 'Awaited'
+    asksForApproval(policy, problems)
       ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
       : [],
     [...stayingLines(staying, table), ...(movability ? wrap(movability.count) : [])],

@@ -9,11 +9,11 @@ import {
   groupByCluster,
   type VisibleObjects,
 } from '../../presentation/cluster-facts.ts';
-import { summarizeCluster } from '../../presentation/cluster-headline.ts';
+import { asksForApproval, summarizeCluster } from '../../presentation/cluster-headline.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { statusesOf } from '../../presentation/merged-history.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
-import { approvalState, describePause, readyOf } from '../../presentation/readiness.ts';
+import { describePause, readyOf } from '../../presentation/readiness.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -185,7 +185,7 @@ function onePolicy(
     listsBoundGuests(policy) && !facts.commands
       ? `For the reasons, run \`${commandFor('plan', policy)}\`.`
       : '';
-  const { isStale, verdict, movability, activity } = verdictLines(facts, request, { pointer });
+  const { isStale, verdict, movability, activity, problems } = verdictLines(facts, request, { pointer });
   const outlook = isStale ? undefined : viewPlan(facts)?.outlook;
   const above = [
     `${style('bold', titleOf(policy))}, mode ${policy.spec.mode}${isSuspended(policy) ? `, ${describePause(policy)}` : ''}, strategy ${policy.spec.strategy}`,
@@ -194,7 +194,7 @@ function onePolicy(
     ...movability,
     ...activity,
     ...(outlook ? request.wrap(outlook) : []),
-    ...(approvalState(policy) === 'Awaited' ? [`Approve it with: ${commandFor('approve', policy)}`] : []),
+    ...(asksForApproval(policy, problems) ? [`Approve it with: ${commandFor('approve', policy)}`] : []),
     '',
   ];
   const caption = isStale ? ['Last known state, which may have changed:'] : [];

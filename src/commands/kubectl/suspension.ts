@@ -1,6 +1,7 @@
 import { isComplete } from '../../api/condition-updates.ts';
 import { hasEmergencyStop, isDraft, isSuspended } from '../../api/suspension.ts';
 import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
+import { describePause } from '../../presentation/readiness.ts';
 import { isFinished } from '../../presentation/view-maintenance.ts';
 import { BALANCE_POLICIES, NODE_MAINTENANCES, type StoredPolicy } from '../../resources/kinds.ts';
 import { listObjects } from './shared/objects.ts';
@@ -140,7 +141,7 @@ async function resumeOne(
   const error = whyNotAsRequested(object, change);
   const success = isSuspended(object)
     ? keptSuspensionLines(object, request)
-    : [`${titleOf(object)} is no longer suspended.`];
+    : [`${titleOf(object)} is no longer ${describePause(found)}.`];
   const result = error ? withLevel('error', [`${titleOf(object)} is NOT resumed: ${error}`]) : success;
   return {
     ...outputFor(object, [...result, ...resumeInGitLines([found])]),

@@ -3,6 +3,7 @@ import { formatDuration } from '../../lib/duration.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import type { MaintainedNodeView } from '../../presentation/cluster-view.ts';
+import { withLocalTimes } from '../../presentation/relative-time.ts';
 import { viewMaintenance } from '../../presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { View } from './live-screen.ts';
@@ -47,7 +48,7 @@ function nodeLine(node: MaintainedNodeView, width: number, { style, now, columns
     stage < done ? '●' : stage === done && isActive ? '◐' : '○',
   );
   const elapsed = isActive && since !== undefined && formatDuration(now - Date.parse(since));
-  const text = present([state, elapsed, done === stages && kernels]).join(', ');
+  const text = present([withLocalTimes(state, { now }), elapsed, done === stages && kernels]).join(', ');
   const line = `  ${printable(name).padEnd(width)}  ${bar.join('').padEnd(4)} ${printable(text, Math.max(10, columns - width - 10))}`;
   if (isFailed) return style('red', line);
   return isActive ? style('cyan', line) : line;

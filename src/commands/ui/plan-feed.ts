@@ -133,7 +133,7 @@ async function conditionsOf({ plan, cluster: loaded }: PlanPreview): Promise<rea
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 || (await failoverFactsOf(loaded)).seesAllGuests;
   return [
-    ...evaluatedConditions(plan, activity, dataProblem(cluster)).map((each) =>
+    ...evaluatedConditions(plan, activity, dataProblem(cluster, plan.skipped)).map((each) =>
       each.type === 'Ready' && !quorate ? NO_QUORUM : each,
     ),
     drainedCondition({ spec, cluster, seesAllGuests, plan, activity }),

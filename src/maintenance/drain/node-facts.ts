@@ -1,7 +1,7 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { handledRequest } from '../../api/request-annotation.ts';
-import { specInForce } from '../../api/suspension.ts';
+import { hasEmergencyStop, specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
@@ -54,7 +54,8 @@ export function whyPaused(maintenance: Maintenance, now: number, milliseconds = 
   const window = windowState(windows, now);
   if (suspend) {
     const until = untilEvent('Nothing starts until it is resumed.');
-    return { reason: 'Suspended', cause: 'The maintenance is suspended.', until };
+    const cause = `The maintenance is ${hasEmergencyStop(maintenance) ? 'stopped' : 'suspended'}.`;
+    return { reason: 'Suspended', cause, until };
   }
   if (window.kind === 'Closed') {
     const warnings = windows

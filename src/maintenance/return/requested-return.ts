@@ -97,8 +97,10 @@ export async function returnOnRequest(
     stopGiveUpTimer(context);
     // The views take the outage of an awaited node as planned, which holds only while the node is empty.
     const hasGuests = inventory.cluster.guests.some((guest) => guest.node === name && !guest.template);
+    // The entry names the outage even if a stop or a closed window holds up the return too.
+    const { why: cause } = awaitNode(context, name, inventory.cluster) ?? wait;
     const why: Wait =
-      wait.why.reason === 'AwaitingNode' && hasGuests ? { ...wait.why, reason: 'NodeUnavailable' } : wait.why;
+      cause.reason === 'AwaitingNode' && hasGuests ? { ...cause, reason: 'NodeUnavailable' } : cause;
     return await report(context, { ...wait, entry: inState(node, 'Waiting', now, { why }) });
   }
   if (state === 'Returning') return await returnGuests(context, node, inventory, 'Request');

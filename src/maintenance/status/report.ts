@@ -7,6 +7,7 @@ import type { StatusUpdate } from '../../api/status-store.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { WITHOUT_LOCK } from '../hold/reboot-lock.ts';
 import type { NodeFailure } from '../state/before-reboot.ts';
 import {
@@ -46,7 +47,7 @@ export async function report(
   const { record, clock, host, announce } = context;
   const { spec, metadata } = record.object;
   const withOutcome = (stored: NodeMaintenanceStatus) => {
-    const { node: _, currentNode: __, ...rest } = change(entry ? withNode(stored, entry) : stored);
+    const { node: _, currentNode: __, wait: ___, ...rest } = change(entry ? withNode(stored, entry) : stored);
     return { ...rest, ...(node === undefined ? {} : { node }) };
   };
   const stopWait = whyHarmed(context) ?? wait;
@@ -65,7 +66,7 @@ export async function report(
   const oldMessages = messages();
   const stallBefore = findCondition(record.status.conditions, 'Stalled')?.reason;
   await record.store((stored) => {
-    const status = withOutcome(stored);
+    const status = { ...withOutcome(stored), ...timedWait(why) };
     const { conditions: updates, ...cells } = summarizeStatus(
       { spec: record.object.spec, terms: host.terms, result, isSuspended: isSuspended(record.object) },
       status,
@@ -85,6 +86,11 @@ export async function report(
   // A step that has acted, or that works on a node, keeps its own pace.
   const stallPollMs = trackStall(context, wait && node === undefined ? why : undefined);
   return finishWait ? Math.min(requeueMs, REBOOT_POLL_MS) : Math.max(requeueMs, stallPollMs);
+}
+
+function timedWait(why: Wait | undefined): Pick<NodeMaintenanceStatus, 'wait'> {
+  if (why?.until?.time === undefined || why.stalled) return {};
+  return { wait: { reason: why.reason, until: formatTime(why.until.time) } };
 }
 
 /** Like `report`, for a step that has acted, or that follows a migration or a reboot. */

@@ -69,7 +69,12 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
     // A user ends a drain by deleting its maintenance, so the policy goes on to report the guests that it has displaced.
     const displaced = outlivingEntries(status, context.others().maintenanceUids);
     const updates = [
-      ...evaluatedConditions(verdict.plan, verdict.activity, dataProblem(cluster), parts),
+      ...evaluatedConditions(
+        verdict.plan,
+        verdict.activity,
+        dataProblem(cluster, livePlan.plan.skipped),
+        parts,
+      ),
       drained,
       nodeLossCondition(spec, livePlan.plan.nodeLoss, findings.maintainedNode),
       displacedCondition(

@@ -79,7 +79,7 @@ export function evaluatedConditions(
         },
     balancedCondition(plan, activity, problem, parts.relief),
     problem
-      ? { type: 'DataComplete', status: 'False', ...problem }
+      ? { type: 'DataComplete', status: 'False', reason: problem.reason, message: problem.message }
       : {
           type: 'DataComplete',
           status: 'True',
@@ -171,7 +171,8 @@ function balancedCondition(
   problem: DataProblem | undefined,
   relief: string | undefined,
 ): ConditionUpdate {
-  if (problem && !isWithheld(plan.result)) return { type: 'Balanced', status: 'Unknown', ...problem };
+  if (problem && !problem.areLoadsKnown && !isWithheld(plan.result))
+    return { type: 'Balanced', status: 'Unknown', reason: problem.reason, message: problem.message };
   const status = awaitsCpuHistory(plan) ? 'Unknown' : balancedStatus(plan.result);
   if (plan.result.kind === 'Undecided') {
     const { reason } = undecidedWait(plan.result);

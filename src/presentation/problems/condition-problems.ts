@@ -8,6 +8,7 @@ import { openHarm } from '../../migrations/watch/watch-record.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
+import { activityOf } from '../maintenance-activity.ts';
 import { type PolicyFacts, predatesMaintenance } from '../readiness.ts';
 import { severityOf } from './severity.ts';
 
@@ -69,8 +70,11 @@ function withRebootNote(problem: ProblemView, maintenances: readonly StoredMaint
   return { ...problem, message: [...notes, problem.message].join(' ') };
 }
 
-export function maintenanceProblems({ metadata, status }: StoredMaintenance): readonly ProblemView[] {
-  const state = isStalled(status?.conditions) ? 'stalled' : 'blocked';
+export function maintenanceProblems(maintenance: StoredMaintenance): readonly ProblemView[] {
+  const { metadata, status } = maintenance;
+  const activity = activityOf(maintenance);
+  const wait = activity.kind === 'Waiting' && activity.until !== undefined ? 'waiting' : 'blocked';
+  const state = isStalled(status?.conditions) ? 'stalled' : wait;
   const title = `Maintenance ${metadata.name} is ${state}`;
   return notReady(status?.conditions, 'MaintenanceStalled', title).map((problem) => ({ ...problem, title }));
 }

@@ -190,7 +190,7 @@ export function StopEverything({ actions }: WithActions) {
           onClose={() => setOpen(false)}
         >
           <p>
-            This suspends every policy and maintenance that you may change. Migrations and reboots in flight
+            This stops every policy and maintenance that you may change. Migrations and reboots in flight
             still finish.
           </p>
         </Confirmation>

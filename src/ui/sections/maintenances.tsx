@@ -4,7 +4,7 @@ import type { PreviewView } from '../../presentation/view-preview.ts';
 import { FirstItems } from '../components/first-items.tsx';
 import { Message } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
-import { Ago } from '../components/times.tsx';
+import { Ago, LocalTimes } from '../components/times.tsx';
 import { Plan } from './plan.tsx';
 
 const MAX_NODES = 8;
@@ -88,7 +88,7 @@ function Node(node: MaintainedNodeView & Pick<MaintenanceView, 'plan'>) {
       </span>
       <span class={isFailed ? 'failed' : ''}>
         {isFailed && '✕ '}
-        {state}
+        <LocalTimes text={state} />
         {since && (
           <>
             {' ('}

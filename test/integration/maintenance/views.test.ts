@@ -111,7 +111,7 @@ describe('the views of a maintenance', function () {
         const { indicator, headline, maintenances } = site.view();
         expect(indicator).to.equal('Paused');
         expect(headline).to.match(/^The drain of pve2 in soak is suspended\./);
-        expect(maintenances[0]?.nodes[0]?.state).to.equal('is draining, guests left: 2');
+        expect(maintenances[0]?.nodes[0]?.state).to.equal('has suspended draining, guests left: 2');
         site.change({ suspend: false });
         await site.untilStarted(2);
         expect(site.view().plan?.summary).to.equal('1 of 3 done');

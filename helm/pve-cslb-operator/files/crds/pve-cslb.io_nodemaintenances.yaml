@@ -1075,6 +1075,20 @@ spec:
                           type: string
                           enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
                           maxLength: 13
+                wait:
+                  description: Present while the maintenance waits until a known time, and is not stalled.
+                  type: object
+                  required: [reason, until]
+                  properties:
+                    reason:
+                      description: The wait's reason. The wait applies only while the condition Ready has it.
+                      type: string
+                      maxLength: 64
+                    until:
+                      description: When the wait ends.
+                      type: string
+                      format: date-time
+                      maxLength: 20
                 places:
                   description: >-
                     Operator's bookkeeping. Where the guests of `history` and `homes` were when the cluster was last read.

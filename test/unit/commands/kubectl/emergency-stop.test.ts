@@ -143,6 +143,11 @@ describe('a stop with kubectl cslb', () => {
     );
   });
 
+  it('is called a stop, and no suspension, by the command that ends it', async () => {
+    put({ annotations: { 'pve-cslb.io/stopped': '2026-01-01T00:00:00Z' } });
+    expect((await run('resume')).stdout).to.include('is no longer stopped.');
+  });
+
   it('keeps the time of an earlier stop', async () => {
     put({ ...FLUX, annotations: { 'pve-cslb.io/stopped': '2026-01-01T00:00:00Z' } });
     await run('stop --all');
