@@ -68,7 +68,8 @@ export function createPolicyAnnouncer(
       const { value } = plan.imbalance;
       const lowersImbalance = (announcedImbalance(plan) ?? Infinity) < (value ?? 0);
       const aim = present([
-        !lowersImbalance && plan.migrations[0]?.purpose,
+        !lowersImbalance &&
+          (plan.migrations.find(({ isPreparation }) => !isPreparation) ?? plan.migrations[0])?.purpose,
         value !== undefined && `Imbalance: ${describeImbalanceChange(plan)}.`,
       ]);
       const text = `Plan ${planId} migrates ${abbreviateList(migrations, 10)}.`;

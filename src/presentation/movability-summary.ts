@@ -68,10 +68,14 @@ export function summarizeMovability(
   const described = others.filter(
     ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
   );
-  const ability = movable > 0 ? describeAbility(blocked) : 'can move';
+  const inability = unknown > 0 ? 'may be able to move' : 'cannot move';
+  const ability = movable > 0 ? describeAbility(blocked) : inability;
   return {
     isFew,
-    count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} ${ability}.`,
+    count:
+      guests === 1
+        ? `The only running guest ${ability}.`
+        : `${describeCount(movable, unknown, isFew)} of ${guests} running guests ${movable > 0 ? ability : 'can move'}.`,
     others: describeGroups(described),
     settings: describeGroups(described.filter(({ reasons }) => permissionsStoredAs(reasons).length > 0)),
   };

@@ -86,7 +86,7 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
     const cluster = await start({ scenario: HOME_LAB, speed: 5 });
     await type(`cslb init ${cluster.host}`, /2 of 8 running guests can move/);
     await type('cslb plan', /Using cluster lab .*pve1 → pve\d.* cslb balance $/);
-    await type('cslb check', /Using cluster lab .*6 guests would stay down/);
+    await type('cslb check', /Using cluster lab .*At worst \(pve1\), .*3 guests would stay down/);
     await type('cslb place --memory 2Gi --cpus 1', /pve3/);
     await type('cslb snapshot "$HOME/lab.json"', /Using cluster lab/);
     await type('cslb ui', /http:\/\/127\.0\.0\.1/);

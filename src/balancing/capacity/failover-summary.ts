@@ -1,5 +1,5 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { maxBy, sumBy } from '../../lib/collections.ts';
+import { descending, maxBy, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import type { Guest } from '../model/cluster.ts';
 import type { FailoverProblem } from '../model/failover-verdict.ts';
@@ -24,7 +24,7 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
     return [
       verdicts.length === 0
         ? `${checked}.`
-        : `${checked}, and the cluster survives these. ${countOutcomes(verdicts)}.`,
+        : `${checked}, and the cluster survives these. ${describeWorstCost(verdicts)}`,
       '`cslb check` allows two minutes for all losses, or checks one with `--without`.',
     ].join(' ');
   }
@@ -32,7 +32,7 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
   const otherNames = others.map(({ loss }) => loss.name);
   return present([
     `The cluster survives the loss of ${describeLosses(verdicts.map(({ loss }) => loss))}.`,
-    `${countOutcomes(verdicts)}.`,
+    describeWorstCost(verdicts),
     verdicts.some(({ restarts }) => restarts.some(({ by }) => by === 'Admin')) &&
       'Only HA guests restart by themselves.',
     offlineGuests > 0 && `This leaves out ${countOf(offlineGuests, 'guest')} on offline nodes.`,
@@ -67,7 +67,7 @@ function describeOutcome(verdict: LossVerdict): string {
   const caveat = parts.length > 0 ? 'If none does' : answer === 'Unknown' && 'In total, as far as is known';
   return present([
     parts.length > 0 && `Guests on any node hang if they use ${abbreviateList(parts, 3, ' or ')}.`,
-    (known > 0 || guests === 0) && `${caveat ? `${caveat}: ` : ''}${countOutcomes([verdict])}.`,
+    (known > 0 || guests === 0) && `${caveat ? `${caveat}: ` : ''}${countOutcomes(verdict)}.`,
     guests > known && `The outcome for ${countOf(guests - known, 'unreadable guest')} is unknown.`,
   ]).join(' ');
 }
@@ -105,24 +105,27 @@ function describeLosses(losses: readonly Loss[]): string {
   ]).join(' or ');
 }
 
-/**
- * Counts the guests by outcome. If a guest appears in several verdicts, only its worst outcome is counted.
- */
-function countOutcomes(verdicts: readonly LossVerdict[]): string {
-  const outcomes = new Map<number, string>();
-  for (const { restarts } of verdicts) for (const { guest, by } of restarts) outcomes.set(guest.vmid, by);
-  for (const { waiting, unplaced } of verdicts) {
-    for (const { guest, why } of waiting) outcomes.set(guest.vmid, DOWN_REASONS[why]);
-    for (const { guest } of unplaced) outcomes.set(guest.vmid, 'without a place');
-  }
-  const { HA = [], Admin = [], ...reasons } = Object.groupBy(outcomes.values(), (fate) => fate);
-  const down = outcomes.size - HA.length - Admin.length;
-  const why = Object.entries(reasons)
-    .map(([reason, guests]) => `${guests?.length} ${reason}`)
+/** Says what the costliest of the losses that the cluster survives would cost. Guests that stay down count most. */
+function describeWorstCost(verdicts: readonly LossVerdict[]): string {
+  const [worst] = verdicts
+    .toSorted(descending(({ guests }) => guests))
+    .sort(descending(({ restarts }) => restarts.filter(({ by }) => by === 'Admin').length))
+    .sort(descending(({ waiting }) => waiting.length));
+  if (!worst?.guests) return 'No guest is affected.';
+  return `${verdicts.length > 1 ? `At worst (${worst.loss.name}), ` : ''}${countOutcomes(worst)}.`;
+}
+
+/** Counts the guests of one loss by outcome. */
+function countOutcomes({ answer, problems, restarts, waiting, unplaced }: LossVerdict): string {
+  const { HA = [], Admin = [] } = Object.groupBy(restarts, ({ by }) => by);
+  const reasons = [...waiting.map(({ why }) => DOWN_REASONS[why]), ...unplaced.map(() => 'without a place')];
+  const down = reasons.length;
+  const why = [...Map.groupBy(reasons, (reason) => reason)]
+    .map(([reason, guests]) => `${guests.length} ${reason}`)
     .join(', ');
-  const isUncertain = verdicts.some(({ answer, unplaced }) => answer === 'Unknown' && unplaced.length > 0);
+  const isUncertain = answer === 'Unknown' && unplaced.length > 0;
   // If guests without a place are the only problem, the sentence before has named them.
-  const isExplained = verdicts.every(({ waiting, problems }) => waiting.length === 0 && problems.length < 2);
+  const isExplained = waiting.length === 0 && problems.length < 2;
   const fates = present([
     HA.length > 0 && `HA would restart ${countOf(HA.length, 'guest')}`,
     Admin.length > 0 && `${countOf(Admin.length, 'guest')} would fit elsewhere but must be started by hand`,

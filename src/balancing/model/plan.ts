@@ -189,6 +189,8 @@ export interface PlannedMigration {
   readonly companions: readonly Companion[];
   /** What the migration is for, in a sentence. A stored plan may lack it. */
   readonly purpose?: string;
+  /** Set if the migration only prepares others of the plan. */
+  readonly isPreparation?: true;
   /** The one figure that best supports the purpose, in a sentence, or null if no figure does. A stored plan lacks it. */
   readonly evidence?: string | null;
   /** A message that explains the choice of guest and target, with all its numbers. */

@@ -30,6 +30,15 @@ const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   LostStorage: 'its storage is served by the lost node',
 };
 
+/** The same reasons as labels, which fit a list of several guests. */
+const DOWN_LABELS: Readonly<Record<WaitingGuest['why'], string>> = {
+  LocalDisk: 'disks on local storage',
+  LocalImage: 'a local image or directory',
+  Passthrough: 'devices of the node',
+  KeptApart: 'kept apart by a rule from guests on all other nodes',
+  LostStorage: 'storage that the lost node serves',
+};
+
 /** Checking every two-node failure in a large cluster yields thousands of rows. */
 const MAX_ROWS = 250;
 const MAX_DETAILS = 10;
@@ -63,9 +72,9 @@ function restartedBy({ restarts }: LossVerdict, restartActor: GuestRestart['by']
 }
 
 const COLUMNS: readonly ItemColumn<LossVerdict>[] = [
-  { title: 'LOST', cell: ({ loss }) => printable(loss.name, 63) },
+  { title: 'IF LOST', cell: ({ loss }) => printable(loss.name, 63) },
   { title: 'GUESTS', align: 'right', cell: ({ guests }) => String(guests) },
-  { title: 'ANSWER', cell: ({ answer }) => answer.toLowerCase() },
+  { title: 'SURVIVES', cell: ({ answer }) => answer.toLowerCase() },
   { title: 'BY HA', align: 'right', cell: (verdict) => String(restartedBy(verdict, 'HA').length) },
   { title: 'BY HAND', align: 'right', cell: (verdict) => String(restartedBy(verdict, 'Admin').length) },
   {
@@ -91,7 +100,7 @@ function detailsOf(verdict: LossVerdict): readonly string[] {
 
 function waitingLines(waiting: readonly WaitingGuest[]): readonly string[] {
   if (waiting.length === 0) return [];
-  const byReason = Map.groupBy(waiting, ({ why }) => DOWN_REASONS[why]);
+  const byReason = Map.groupBy(waiting, ({ why }) => DOWN_LABELS[why]);
   return [
     'These stay down until their own node is back:',
     ...[...byReason].flatMap(([reason, guests]) => {

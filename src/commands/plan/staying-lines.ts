@@ -26,7 +26,14 @@ export function boundLines(preview: PlanPreview, view: TableView): readonly stri
   const { movability, boundGuests, toolAdvice, impasse } = preview;
   const summary = summarizeMovability(movability);
   if (summary === undefined) return [];
-  const lines = wrapText(headingOf(summary, movability, boundGuests.length));
+  const bound = boundGuests.length;
+  // The count ignores momentary obstacles, and would contradict a list in which every other guest stays for now.
+  const isMisleading =
+    bound < movability.guests && waitingGuests(preview).length + bound >= movability.guests;
+  if (isMisleading && bound === 0) return [];
+  const lines = wrapText(
+    isMisleading ? `${countOf(bound, 'guest')} cannot move:` : headingOf(summary, movability, bound),
+  );
   return [
     ...(summary.isFew ? lines.map((line) => view.style('yellow', line)) : lines),
     ...groupLines(boundGuests, view),
@@ -44,7 +51,14 @@ function headingOf({ count }: MovabilitySummary, { guests, movable }: Movability
 }
 
 /** Names the guests that are not bound to their nodes, but that the plan could not move. */
-export function waitingLines({ job, guests, boundGuests }: PlanPreview, view: TableView): readonly string[] {
+export function waitingLines(preview: PlanPreview, view: TableView): readonly string[] {
+  const waiting = waitingGuests(preview);
+  if (waiting.length === 0) return [];
+  const verb = waiting.length === 1 ? 'stays' : 'stay';
+  return [`${countOf(waiting.length, 'guest')} ${verb} for now:`, ...groupLines(waiting, view)];
+}
+
+function waitingGuests({ job, guests, boundGuests }: PlanPreview): readonly Staying[] {
   // The plan does not know about the guests that were examined after it was made.
   const blocked = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
     name !== undefined && detail !== undefined && reason in BLOCK_REASONS
@@ -52,12 +66,9 @@ export function waitingLines({ job, guests, boundGuests }: PlanPreview, view: Ta
       : [],
   );
   const bound = new Set(boundGuests.map(({ vmid }) => vmid));
-  const waiting = [...indexBy([...job.skipped, ...blocked], ({ vmid }) => vmid).values()]
+  return [...indexBy([...job.skipped, ...blocked], ({ vmid }) => vmid).values()]
     .filter(({ vmid, block }) => !bound.has(vmid) && block !== 'Template')
     .sort(byVmid);
-  if (waiting.length === 0) return [];
-  const verb = waiting.length === 1 ? 'stays' : 'stay';
-  return [`${countOf(waiting.length, 'guest')} ${verb} for now:`, ...groupLines(waiting, view)];
 }
 
 /** Groups guests by their reason, and names the first of each group, or all in a verbose view. */

@@ -1,5 +1,6 @@
 import { describeWait, type Explanation, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { type AbandonedMigrations, abandonedWait, untrackedWait } from '../../migrations/record/in-flight.ts';
@@ -134,9 +135,13 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
       };
     case 'OutsideWindow': {
       const { request, approved } = activity;
-      const details = request
-        ? `${describeWait(explainActivity(request, terms))} Once approved, it still waits for a window.`
-        : approved && `Plan ${approved.planId} is approved, and runs then if it is ${approved.condition}.`;
+      if (request) {
+        const wait = explainActivity(request, terms);
+        const outlook = `Once approved, it can run in the window that opens at ${formatTime(activity.opens)}.`;
+        return { ...wait, details: present([outlook, wait.details]).join(' ') };
+      }
+      const details =
+        approved && `Plan ${approved.planId} is approved, and runs then if it is ${approved.condition}.`;
       if (activity.closes === undefined) return { ...closedWindowWait(activity.opens), details };
       return {
         cause: `The window closes at ${formatTime(activity.closes)}, too soon to finish an exchange of guests.`,
@@ -211,7 +216,8 @@ export function waitRemarks(activity: Activity, terms = SPEC_TERMS): readonly (s
   const wait = explainActivity(activity, terms);
   if (activity.kind === 'AwaitingApproval' || activity.kind === 'DryRun') return [wait.advice, wait.details];
   if (activity.kind !== 'OutsideWindow') return [describeWait(wait)];
-  return [wait.cause, wait.until?.text, activity.request && explainActivity(activity.request, terms).details];
+  const { cause, until } = activity.request ? closedWindowWait(activity.opens) : wait;
+  return [cause, until?.text, activity.request && explainActivity(activity.request, terms).details];
 }
 
 /**
@@ -222,5 +228,5 @@ export function closingAdvice(activity: Activity): string | undefined {
   if (activity.kind === 'Suspended') return activity.howToResume;
   if (activity.kind === 'OutsideWindow') return activity.request && closingAdvice(activity.request);
   if (activity.kind !== 'AwaitingApproval') return undefined;
-  return activity.command && `To approve it, run: ${activity.command}`;
+  return activity.command && `To approve plan ${activity.planId}, run: ${activity.command}`;
 }

@@ -26,12 +26,30 @@ describe('what can move, according to cslb plan', () => {
     return (await runCslb(['plan', ...args], { env, clock: clock() })).stdout;
   }
 
+  it('does not count guests as able to move if all of them stay for now', async () => {
+    const guests: Guests = [110, 111].map((vmid) => ({
+      ...SIZE,
+      vmid,
+      type: 'qemu',
+      node: 'pve1',
+      lock: 'backup',
+    }));
+    expect(await planOf(guests))
+      .to.include('2 guests stay for now')
+      .and.not.include('can move');
+    expect(await planOf([...guests, ...HOME_LAB.slice(1)]))
+      .to.include('2 guests cannot move:')
+      .and.not.include('can move');
+    const free = { ...SIZE, vmid: 102, type: 'qemu', node: 'pve2' } as const;
+    expect(await planOf([...guests, free])).to.include('of 3 running guests can move.');
+  });
+
   it('names the local disk of a guest whose move would not have helped either', async () => {
     const large = { cpus: 1, memory: '48Gi', demand: { cpu: 0.1, memory: '44Gi' } } as const;
     const guests: Guests = [{ ...large, vmid: 100, type: 'qemu', name: 'docker', node: 'pve1', disks }];
     const stdout = await planOf(guests, '--strategy', 'Optimize');
     expect(stdout).to.include(
-      'None of 1 running guest can move.\n   - docker (100): it has disks on local storage',
+      'The only running guest cannot move.\n   - docker (100): it has disks on local storage',
     );
   });
 

@@ -33,7 +33,7 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   'guests of every kind': {
     ceph: { nameSuffix: '-ssd' },
     guests: [vm(100, 8, { ha }), vm(101, 8, { ha }), vm(200, 8), vm(300, 8, tank)],
-    says: /^Yes: the cluster survives the loss of any one node\. HA would restart 2 guests, and 1 guest would fit elsewhere but must be started by hand, and 1 guest would stay down \(1 with local disks\)\. Only HA guests restart by themselves\.$/,
+    says: /^Yes: the cluster survives the loss of any one node\. At worst \(pve3\), 1 guest would stay down \(1 with local disks\)\. Only HA guests restart by themselves\.$/,
   },
   'two nodes': { nodes: nodesOf(64, 64), says: /^No: .*loses its quorum.* add a QDevice\.$/ },
   'two nodes with a QDevice': { nodes: nodesOf(64, 64), cluster: { qdevice: true }, says: /^Yes/ },

@@ -32,10 +32,10 @@ describe('cslb check', () => {
         '4 guests would fit elsewhere but must be started by hand, and 2 guests would stay down. ' +
         'To fix it, free or add 6Gi on b and 6Gi on c. ' +
         'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
-      `LOST  GUESTS  ANSWER  BY HA  BY HAND  DOWN
-a          6  no          0        4     2
-b          6  no          0        4     2
-c          6  no          0        4     2`,
+      `IF LOST  GUESTS  SURVIVES  BY HA  BY HAND  DOWN
+a             6  no            0        4     2
+b             6  no            0        4     2
+c             6  no            0        4     2`,
     ]);
     expect(stdout).to.include('- If b is lost, 2 guests have no place to restart: 113 vm-14');
   });

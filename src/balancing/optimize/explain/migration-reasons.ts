@@ -41,14 +41,15 @@ export function describeMigrations(
       !migration.detour &&
       isMisplaced(before, unit) &&
       problem.forbiddenBy[unit] === undefined;
-    const aim =
+    const ownAim =
       homecoming ??
       describeRepair(before, end, migration) ??
       describeRelief(before, migration) ??
       migration.purpose?.phrase ??
       describePreference(before, end, migration) ??
-      (narrowsGap(before, after, migration) ? 'evens out the load' : undefined) ??
-      describePreparation(problem, migration, migrations.slice(position + 1));
+      (narrowsGap(before, after, migration) ? 'evens out the load' : undefined);
+    const aim = ownAim ?? describePreparation(problem, migration, migrations.slice(position + 1));
+    const isPreparation = ownAim === undefined || migration.detour || migration.purpose?.makesRoom;
     // A rule that is broken only between two migrations is not named.
     const brokenAtEnd = worsenedPreferences(start, end, unit);
     const broken = worsenedPreferences(before, after, unit).filter((title) => brokenAtEnd.includes(title));
@@ -66,6 +67,7 @@ export function describeMigrations(
       companions: moved.companions.map(describeGuest),
       // A phrase about a drain starts with the node's name, whose case must not change.
       purpose: `${isDrain ? purpose : capitalize(purpose)}.`,
+      ...(isPreparation && { isPreparation: true }),
       evidence,
       reason,
     };

@@ -56,7 +56,9 @@ describe("a policy's failover check", () => {
     const { nodeLoss, capacity } = evaluateNodeLoss(large, twoFailures, () => ++checks > 40);
 
     expect(nodeLoss.survives).to.equal('Unknown');
-    expect(nodeLoss.message).to.match(/^Only 40 of 528 .* HA would restart 32.*`cslb check`/);
+    expect(nodeLoss.message).to.match(
+      /^Only 40 of 528 .* At worst \(\w+ and \w+\), HA would restart 2 guests.*`cslb check`/,
+    );
     expect(capacity?.placements).to.have.length(32);
   });
 });

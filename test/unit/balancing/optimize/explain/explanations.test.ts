@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import type { Plan } from '../../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../../src/balancing/optimize/optimize.ts';
+import { silentLogger } from '../../../../../src/lib/logger.ts';
 import { storedReason } from '../../../../../src/migrations/record/migration-record.ts';
+import { createPolicyAnnouncer } from '../../../../../src/policy/policy-announcer.ts';
 import { haService } from '../../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../../support/balancing/placement-settings.ts';
@@ -28,6 +30,18 @@ describe("Optimize's reason for a migration", () => {
       '102 makes room on pve2 for another guest',
       "101 rule 'p' requires the guest to leave pve1",
     ]);
+  });
+
+  it("is not announced as the plan's aim if the migration only makes room", () => {
+    const rules = [rule('Pin', [101], { name: 'p', nodes: ['pve2'] })];
+    const guests = [vm(101, 'pve1', 60), vm(102, 'pve2', 50), vm(103, 'pve3', 20, 0, locked)];
+    const plan = planOptimize(loaded(THREE, guests), optimize({ tolerance: 1, placement: { rules } }));
+    const messages: string[] = [];
+    createPolicyAnnouncer(({ message }) => messages.push(message), silentLogger).planned(plan, '1-a');
+
+    expect(messages[0])
+      .to.include("Rule 'p' requires the guest to leave pve1.")
+      .and.not.include('Makes room');
   });
 
   it('has no figure if the load of the source stays the same', () => {

@@ -208,7 +208,10 @@ describe('a plan for approval with migration windows', () => {
     const closed = `No window is open. The next one opens at ${timeAt(6)}. Plan ${id}`;
     expect(conditionOf(world, 'Ready')).to.equal('True OutsideWindow');
     expect(messageOf(world, 'Ready'))
-      .to.include(`${closed} waits for approval until ${timeAt(24)}.`)
+      .to.include(
+        `Plan ${id} waits for approval until ${timeAt(24)}. Once approved, it can run in the window that opens at ${timeAt(6)}.`,
+      )
+      .and.include(`To approve plan ${id}, run: `)
       .and.include(`${APPROVE}=${id}`);
     approve();
     await runUntil(0.1);

@@ -17,7 +17,7 @@ describe('a policy that wants to survive the loss of nodes', () => {
     await world.run(2 * MINUTE);
     expect(conditionOf(world, 'SurvivesNodeLoss')).to.equal('True RoomForFailures');
     expect(messageOf(world, 'SurvivesNodeLoss')).to.match(
-      /^The cluster survives the loss of any one node\. \d+ guests would fit elsewhere but must be started by hand\. Only HA guests restart by themselves\./,
+      /^The cluster survives the loss of any one node\. At worst \(\w+\), \d+ guests would fit elsewhere but must be started by hand\. Only HA guests restart by themselves\./,
     );
 
     world.proxmox.addGuest(900, 'pve1', { name: 'huge', memoryBytes: 500 * 2 ** 30 });
