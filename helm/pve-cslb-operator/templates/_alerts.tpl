@@ -82,7 +82,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     severity: warning
   annotations:
     summary: A node has failed to start a guest.
-    description: The node {{ "{{ $labels.node }}" }} of the PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} has failed to start a guest, so it receives none for up to a day. The command kubectl cslb status names the guest, and says what to do.
+    description: The node {{ "{{ $labels.node }}" }} of the PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} has failed to start a guest, so it receives none for now. The command kubectl cslb status names the guest, and says what to do.
 - alert: PveCslbPolicyStalled
   expr: max by (namespace, policy) (pve_cslb_policy_condition{status="",condition="Stalled"}) == 1
   for: 10m
