@@ -11,7 +11,7 @@ import { isToolTie } from '../model/tool-ties.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 import { withNotes } from './migration-notes.ts';
-import { hasMixedPlatforms, platformTies } from './platform-ties.ts';
+import { hasMixedPlatforms, platformTies, returnNeedsUpdate } from './platform-ties.ts';
 
 type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
 
@@ -194,11 +194,19 @@ function holdsOnWayHome({ kind }: NodeTie): boolean {
 
 /**
  * Returns the ties for which a drain prefers another target. A tie that needs consent counts even if it is ignored,
- * because the user may have accepted it for the sake of another guest.
+ * because the user may have accepted it for the sake of another guest. So does a release from which the guest could not
+ * return. That blocks no drain, because the last node of an update has no other targets.
  */
 function tiesToAvoid(guest: Guest, target: string, { cluster, settings }: TieScope): readonly NodeTie[] {
   const ignoredTies = settings.ignoredTies?.filter((kind) => !needsConsent(kind));
-  return tiesAgainst(guest, target, { cluster, settings: { ignoredTies } });
+  const ties = tiesAgainst(guest, target, { cluster, settings: { ignoredTies } });
+  const home = guest.homeNode ?? guest.node;
+  const isOneWay =
+    returnNeedsUpdate(home, target, cluster) ||
+    platformTies(guest, target, home, cluster).some(holdsOnWayHome);
+  if (!isOneWay) return ties;
+  const detail = `it could not return until ${home} is updated`;
+  return [...ties, { kind: 'OlderRelease', harm: 'Possible', detail, nodes: [target] }];
 }
 
 /** Counts the ties that are broken once the guest is on the target, including one that is broken already. */

@@ -12,7 +12,12 @@ type Nodes = Pick<Cluster, 'nodes'>;
 interface Platform {
   readonly release: number | undefined;
   readonly vendor: string | undefined;
+  /** Whether the node has at least `IDENTITY_VERSION`. Undefined if its version is unknown. */
+  readonly givesIdentities: boolean | undefined;
 }
+
+/** From this version on, a node gives each arriving guest an identity, with which Proxmox lets it onto no older node. */
+export const IDENTITY_VERSION = '9.2.33';
 
 const PLATFORM_TIE_KINDS: readonly NodeTie['kind'][] = ['OlderRelease', 'CpuVendor'];
 
@@ -26,13 +31,27 @@ const platformCache = new WeakMap<Nodes['nodes'], ReadonlyMap<string, Platform>>
 function differingPlatforms({ nodes }: Nodes): ReadonlyMap<string, Platform> {
   return getOrCreate(platformCache, nodes, () => {
     const platforms = onlineNodes({ nodes }).map(({ name, stats }) => [name, platformOf(stats)] as const);
-    const kinds = new Set(platforms.map(([, { release, vendor }]) => `${release} ${vendor}`));
+    const kinds = new Set(platforms.map(([, platform]) => Object.values(platform).join()));
     return new Map(kinds.size > 1 ? platforms : []);
   });
 }
 
 function platformOf({ pveVersion, cpuVendor }: NodeStats): Platform {
-  return { release: Number.parseInt(pveVersion, 10) || undefined, vendor: cpuVendor };
+  const release = Number.parseInt(pveVersion, 10) || undefined;
+  const givesIdentities = release ? versionNumber(pveVersion) >= versionNumber(IDENTITY_VERSION) : undefined;
+  return { release, vendor: cpuVendor, givesIdentities };
+}
+
+/** Turns a version such as `9.1.2` into a number that orders it. */
+function versionNumber(version: string): number {
+  const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
+  return (major * 1_000 + minor) * 1_000 + patch;
+}
+
+/** Whether Proxmox would refuse a guest's return from `target` until `home` is updated (docs/development/proxmox-api.md §6.1). */
+export function returnNeedsUpdate(home: string, target: string, cluster: Nodes): boolean {
+  const platforms = differingPlatforms(cluster);
+  return platforms.get(home)?.givesIdentities === false && platforms.get(target)?.givesIdentities === true;
 }
 
 export function hasMixedPlatforms(cluster: Nodes): boolean {

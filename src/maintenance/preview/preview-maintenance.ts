@@ -44,7 +44,7 @@ import type { LeavingGuest } from '../state/stuck-guests.ts';
 import { controlPlaneNotes } from './control-plane-notes.ts';
 import { explainOtherMoves } from './move-purposes.ts';
 import { previewMove, previewMoves, previewShutdown } from './previewed-guests.ts';
-import { returnNotes } from './return-notes.ts';
+import { guestsAwaitingUpdate, returnNotes, updateNotes } from './return-notes.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
 
 export interface PreviewQuestion {
@@ -220,6 +220,10 @@ async function previewNode(
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
   const tieBreaks = brokenTies(drain, spec);
+  const haTargets = evacuation.forecasts.map((forecast) => forecast.targets);
+  const awaitingUpdate = guestsAwaitingUpdate(drain.cluster, [targets, ...haTargets]);
+  const comesHome = (vmid: number) =>
+    returns.get(vmid) === node && !awaitingUpdate.some((guest) => guest.vmid === vmid);
   const { pace = UNKNOWN_PACE } = question;
   const turnQuestion = { node, spec, decision, hasTurnBegun: false, homes: before.homes, pace };
   const waits = await waitsOfTurn(turnQuestion, before, inventory, planning);
@@ -234,9 +238,10 @@ async function previewNode(
     obstacles: [...obstacles, ...waits],
     brokenTies: tieBreaks,
     ignoredTies: drainQuestion.settings.ignoredTies,
-    returnsHome: tieBreaks.every(({ vmid }) => returns.get(vmid) === node),
+    returnsHome: tieBreaks.every(({ vmid }) => comesHome(vmid)),
     notes: [
       ...(decision.cacheAdvice ?? []),
+      ...updateNotes(awaitingUpdate),
       ...controlPlaneNotes(
         { node, reboots: rebootsNodes(spec.action), targets, drained, homes, returns },
         evacuation,

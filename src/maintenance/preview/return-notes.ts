@@ -1,3 +1,4 @@
+import { IDENTITY_VERSION, returnNeedsUpdate } from '../../balancing/constraints/platform-ties.ts';
 import { copiedDisks } from '../../balancing/constraints/volumes.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
@@ -33,6 +34,27 @@ export function returnNotes(
     ...secondCopies(guests, back),
     ...stayingGuests(back, returning, after),
   ];
+}
+
+/**
+ * Returns the guests that leave for a node from which Proxmox lets them return only after their own node's update.
+ *
+ * @param targetLists The guests' targets by VMID, in the plan and in each forecast of HA's moves.
+ */
+export function guestsAwaitingUpdate(
+  cluster: Cluster,
+  targetLists: readonly ReadonlyMap<number, string>[],
+): readonly Guest[] {
+  return cluster.guests.filter(({ vmid, node }) =>
+    targetLists.some((targets) => returnNeedsUpdate(node, targets.get(vmid) ?? node, cluster)),
+  );
+}
+
+export function updateNotes(awaitingUpdate: readonly Guest[]): readonly string[] {
+  return [...Map.groupBy(awaitingUpdate.toSorted(byVmid), ({ node }) => node)].map(
+    ([node, guests]) =>
+      `${abbreviateList(guests.map(vmidAndName))} cannot return to ${node} until that node is updated to Proxmox VE ${IDENTITY_VERSION} or newer, because Proxmox refuses the way back from an updated node.`,
+  );
 }
 
 function secondCopies(returning: readonly Guest[], { cluster, settings }: LivePlan): readonly string[] {
