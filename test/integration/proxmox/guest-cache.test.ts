@@ -237,10 +237,14 @@ describe('evaluations with cached guests', () => {
     expect((await evaluate(300)).cluster.nodes[0]).to.include({ availability: 'Unknown' });
   });
 
-  it('assume the configured memory for a VM on a Proxmox VE 8 node in maintenance', async () => {
-    const guests = [{ ...VM, config: { ostype: 'win11' } }];
-    const { evaluate, simulator } = await connect({ cluster: { version: '8.4' }, guests });
-    simulator.control.setMaintenance('pve1', true);
+  it('assume the configured memory for a VM on a Proxmox VE 8 node in maintenance for its shutdown', async () => {
+    const { evaluate, simulator } = await connect({
+      cluster: { version: '8.4' },
+      guests: [{ ...VM, config: { ostype: 'win11' }, ha: { group: 'home' } }],
+      ha: { groups: [{ name: 'home', nodes: ['pve1'], restricted: true }] },
+      options: { ha: { shutdown_policy: 'migrate' } },
+    });
+    simulator.control.reboot('pve1');
     const { cluster, paths } = await evaluate(60);
     expect(cluster.nodes[0]).to.include({ availability: 'Maintenance' });
     expect(paths).not.to.include('/nodes/pve1/qemu');

@@ -60,8 +60,10 @@ const RULES = {
     made.pool !== undefined && matchesAny(spec.exclusions.pools, made.pool) ? made.pool : undefined,
   excludedNode: ({ move, spec }) =>
     [move.source, move.target].find((node) => matchesAny(spec.exclusions.nodes, node)),
-  maintenance: ({ source, target }) =>
-    [source, target].find(({ haState }) => haState === 'maintenance')?.name,
+  maintenance: ({ source, target, spec }) => {
+    const isDrained = spec.strategy === 'Optimize' && matchesAny(spec.placement.drainNodes, source.name);
+    return (isDrained ? [target] : [source, target]).find(({ haState }) => haState === 'maintenance')?.name;
+  },
   nodeDown: ({ source, target }) => [source, target].find(({ online }) => !online)?.name,
   nodeYoung: ({ target }) => (target.uptimeSeconds < YOUNG_SECONDS ? target.name : undefined),
   passthrough: ({ made }) =>
