@@ -65,9 +65,10 @@ export function createListCheck(cluster: Cluster, guests = [...cluster.guests, .
     EXCLUSION_LISTS.flatMap(([list, kind]) => {
       const entries = lists[list] ?? [];
       if (entries.length === 0) return [];
-      const { candidatesFor, suggest } = getOrCreate(indexes, list, () =>
-        indexValues(unique(kind.ofGuest ? guests.flatMap(kind.ofGuest.valuesOf) : nodes), kind),
-      );
+      const { candidatesFor, suggest } = getOrCreate(indexes, list, () => {
+        const values = kind.ofGuest ? guests.flatMap(kind.ofGuest.valuesOf) : nodes;
+        return indexValues(unique([...values, ...(kind.unusedValuesIn?.(cluster) ?? [])]), kind);
+      });
       const isMatched = (entry: ExclusionEntry) =>
         candidatesFor(entry).some((value) => kind.matches([entry], value, cluster));
       const missing = entries.filter((entry) => !isMatched(entry)).map(String);

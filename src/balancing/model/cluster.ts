@@ -44,10 +44,7 @@ export interface OnlineNode extends NodeBase {
    * undefined if they were not read.
    */
   readonly pressures?: readonly PressureMinute[];
-  /**
-   * When a guest last migrated off the node, in epoch milliseconds on the Proxmox clock. Undefined if no
-   * guest has left recently.
-   */
+  /** When a guest last migrated off the node, if that was recently, in epoch milliseconds on the Proxmox clock. */
   readonly lastLeftTime?: number;
 }
 
@@ -294,6 +291,8 @@ export interface Cluster {
   readonly storages: readonly ClusterStorage[];
   /** Absent if there are none. */
   readonly zones?: readonly SdnZone[];
+  /** The resource pools that hold neither a guest nor another pool. Absent if there are none. */
+  readonly emptyPools?: readonly string[];
   /** Whether Proxmox treats tags as case-sensitive. By default it does not. */
   readonly caseSensitiveTags: boolean;
   /** The datacenter's `bwlimit` for each migration, in bytes per second. Absent if there is none. */

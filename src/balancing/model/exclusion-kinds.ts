@@ -19,6 +19,8 @@ export interface ExcludableGuest {
 export interface ExclusionKind<Entry extends ExclusionEntry = ExclusionEntry> {
   /** Whether a guest's value may be unknown, as it is while a node reports no statistics. */
   lacksValuesIn?(cluster: Cluster): boolean;
+  /** Returns the values that exist although no guest has them now, such as the pool of short-lived guests. */
+  unusedValuesIn?(cluster: Cluster): readonly Entry[];
   matches(entries: readonly Entry[], value: Entry, style: TagStyle): boolean;
   /** Absent if the list excludes nodes. */
   readonly ofGuest?: {
@@ -81,6 +83,7 @@ const EXCLUSION_KINDS = {
       valuesOf: ({ pool }) => (pool ? [pool] : []),
       describe: (pool) => `its pool '${pool}'`,
     },
+    unusedValuesIn: ({ emptyPools = [] }) => emptyPools,
     matches: matchesAnyGlob,
     namesOf: 'pool',
   },

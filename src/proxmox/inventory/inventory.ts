@@ -138,6 +138,9 @@ export async function readInventory(
   const zones = zonesOf(reads.resources);
   // Pool names appear both in the pools' own entries and in guest entries.
   const pools = unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])));
+  const parentPools = pools.map((pool) => pool.split('/').slice(0, -1).join('/'));
+  const usedPools = new Set([...parentPools, ...[...guests, ...unreadable].map(({ pool }) => pool)]);
+  const emptyPools = pools.filter((pool) => !usedPools.has(pool));
   const bulkShutdown = findBulkShutdown(reads.tasks, nodes);
   return {
     cluster: {
@@ -148,6 +151,7 @@ export async function readInventory(
       ha,
       storages: storagesOf(reads.resources),
       ...(zones.length > 0 && { zones }),
+      ...(emptyPools.length > 0 && { emptyPools }),
       caseSensitiveTags: reads.caseSensitiveTags,
       ...(reads.migrationLimitKib !== undefined && { migrationLimitBytes: 1_024 * reads.migrationLimitKib }),
     },

@@ -22,6 +22,30 @@ const warningsOf = ({ api }: BalancedCluster) =>
     .all<StoredPolicy & { reason: string; note: string }>('Event')
     .flatMap(({ reason, note }) => (reason === 'ExclusionUnmatched' ? [note] : []));
 
+describe('a policy that excludes a pool without guests @extended', () => {
+  const start = balancedClusters();
+
+  async function warningsFor(pool: string) {
+    const pools = [{ name: 'ci-runners' }, { name: 'prod' }, { name: 'prod/db' }];
+    const guests = [...GUESTS, vm(101, 'pve1', 1, { pool: 'prod/db' })];
+    const world = await start(ordinaryCluster(guests, { pools }), { exclusions: { pools: [pool] } });
+    await world.pass(MINUTE_MS);
+    return warningsOf(world);
+  }
+
+  it('gets no Warning if the pool exists', async () => {
+    expect(await warningsFor('ci-runners')).to.deep.equal([]);
+  });
+
+  it("gets a Warning with the pool's name if the entry is misspelled", async () => {
+    expect((await warningsFor('ci-runner')).join()).to.include('ci-runner (did you mean ci-runners?)');
+  });
+
+  it('gets a Warning if the guests are in a nested pool, which the entry does not exclude', async () => {
+    expect((await warningsFor('prod')).join()).to.include('matches no guest: prod');
+  });
+});
+
 for (const [outage, setOutage] of Object.entries(OUTAGES)) {
   describe(`while the node of an excluded guest ${outage}, a policy @extended`, () => {
     const start = balancedClusters();
