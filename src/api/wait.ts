@@ -1,7 +1,7 @@
 import { present } from '../lib/text/listing.ts';
 import { shortenBefore } from '../lib/text/shortened-text.ts';
 import { formatTime } from '../lib/timestamp.ts';
-import { POLICY_LIMITS } from './generated/status-limits.ts';
+import { MAINTENANCE_LIMITS, POLICY_LIMITS } from './generated/status-limits.ts';
 import type { Reason } from './reasons.ts';
 
 /**
@@ -60,12 +60,9 @@ export function describeObstacle({ cause, advice, details }: Explanation): strin
   return present([cause, advice, details]).join(' ');
 }
 
-/** How many characters an obstacle may take, if it shares a condition or a node's entry with another message. */
-const MAX_QUOTED_LENGTH = 400;
-
-/** Like `describeObstacle`, for an obstacle that is a part of another message. */
+/** Like `describeObstacle`, for a failed node: the advice has to fit into its entry, or beside its failure in a condition. */
 export function quoteObstacle({ cause, advice, details }: Explanation): string {
-  return present([shortenBefore(cause, advice, MAX_QUOTED_LENGTH), details]).join(' ');
+  return present([shortenBefore(cause, advice, MAINTENANCE_LIMITS['nodes[].message']), details]).join(' ');
 }
 
 /** Returns the first wait, with the other ones as its details. */

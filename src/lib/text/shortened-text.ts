@@ -22,7 +22,9 @@ const MIN_LEAD_LENGTH = 80;
  */
 export function shortenBefore(text: string, remedy: string | false | undefined, maxLength: number): string {
   if (!remedy) return text;
-  return `${shortenMessage(text, Math.max(MIN_LEAD_LENGTH, maxLength - remedy.length - 1))} ${remedy}`;
+  // An Event's limit is in bytes, of which the ellipsis takes three, and the space one.
+  const room = maxLength - remedy.length - 3;
+  return `${shortenMessage(text, Math.max(MIN_LEAD_LENGTH, room))} ${remedy}`;
 }
 
 /** Whether `short` equals `text` or is a result of `shorten(text)`. */

@@ -26,6 +26,7 @@ import { manualUrl } from '../../lib/manual.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { shortenBefore } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { haResetCommands } from '../../migrations/watch/harm-messages.ts';
@@ -35,7 +36,7 @@ import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import type { HeldNode } from '../state/held-nodes.ts';
 import { explainFailingMove } from '../state/maintenance-mode.ts';
-import { asStalled } from '../state/stall.ts';
+import { asStalled, COST_OF_STOPPING } from '../state/stall.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 
 /** What is known about a node apart from its running guests. */
@@ -243,6 +244,9 @@ function describeUnavailable(nodes: ReturnType<typeof unavailableNodes>): string
   return `Not available: ${abbreviateList(nodes.map(({ name, detail }) => `${name} (${detail})`))}.`;
 }
 
+/** The node's entry in the status needs room for the other risks of a power-off too. */
+const MAX_MISSING_NODES_LENGTH = 300;
+
 /**
  * Warns the user of a drained node that other nodes are missing. Nodes that may be off count only if no majority of
  * the nodes would remain.
@@ -258,7 +262,7 @@ export function describeMissingNodes(facts: NodeInCluster): string | undefined {
   const advice = keepsMajority
     ? `Before you power ${node} off, check that the cluster can spare a further node.`
     : `Do not power ${node} off meanwhile, because the cluster could lose its quorum.`;
-  return present([describeUnavailable(namedNodes), !isOff && advice]).join(' ');
+  return shortenBefore(describeUnavailable(namedNodes), !isOff && advice, MAX_MISSING_NODES_LENGTH);
 }
 
 /** Names the templates on a node that is kept empty. A reboot is too short for them to matter. */
@@ -349,7 +353,7 @@ function tasks({ node, impact, foreignMigrations }: RebootPreconditions): Found 
   ]).join(' ');
   if (!oldTasks)
     return cause !== '' && { cause, until: untilEvent('The maintenance waits until they have ended.') };
-  const advice = `If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${oldTasks.upid}`)}\`.`;
+  const advice = `If it hangs, stop it, ${COST_OF_STOPPING}: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${oldTasks.upid}`)}\`.`;
   return { cause, advice, stalled: true };
 }
 

@@ -62,6 +62,7 @@ describe('when only a person can remove the blocker, a maintenance', () => {
     world.maintain({ nodes: ['pve1'] });
     await world.run(MINUTE);
     expect(conditionMessage(world, 'Stalled')).to.include(`\`pvesh delete '/nodes/pve1/tasks/${upid}'\``);
+    expect(conditionMessage(world, 'Stalled')).to.include('can leave a container down');
   });
 
   it('stalls within minutes if a guest that cannot move arrives during the drain', async () => {
