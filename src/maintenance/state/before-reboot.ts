@@ -1,7 +1,7 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { describeObstacle, untilEvent, type Wait } from '../../api/wait.ts';
+import { quoteObstacle, untilEvent, type Wait } from '../../api/wait.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { MaintenanceProgram } from './advice.ts';
 import { hasTimedOut } from './drain-timer.ts';
@@ -37,7 +37,7 @@ export interface NodeFailure {
 
 /** Returns the failure of a node whose wait has lasted too long. */
 export function failureAfter(wait: Wait): NodeFailure {
-  return { reason: wait.reason, message: describeObstacle(wait) };
+  return { reason: wait.reason, message: quoteObstacle(wait) };
 }
 
 /** The facts about a node whose reboot has not been requested. */
@@ -157,11 +157,8 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
   if (timeout) {
-    const message = present([
-      timeout.message,
-      facts.nextAttempt?.cause,
-      obstacle && describeObstacle(obstacle),
-    ]).join(' ');
+    const cause = present([timeout.message, facts.nextAttempt?.cause, obstacle?.cause]).join(' ');
+    const message = obstacle ? quoteObstacle({ ...obstacle, cause }) : cause;
     return { kind: 'Fail', why: { ...timeout, message } };
   }
   return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };

@@ -11,7 +11,7 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { unrelievedOf } from '../../balancing/model/urgency.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
-import { shorten } from '../../lib/text/shortened-text.ts';
+import { shortenBefore } from '../../lib/text/shortened-text.ts';
 import type { Run } from '../../migrations/migration-scratch.ts';
 import { describeMovedGuest } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
@@ -101,10 +101,7 @@ type Finding = (typeof SHOWN_SEPARATELY)[number];
 
 /** Appends the command that the user should run next, if any. A long message is truncated, but never the command. */
 function withAdvice(message: string, activity: Activity): string {
-  const advice = closingAdvice(activity);
-  return advice === undefined
-    ? message
-    : `${shorten(message, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1)} ${advice}`;
+  return shortenBefore(message, closingAdvice(activity), MAX_CONDITION_MESSAGE_LENGTH);
 }
 
 /** Sets `Ready` to False for a rule conflict. The policy keeps running, but a user must fix the rules. */
@@ -239,14 +236,16 @@ export function migratingConditions(
     .join('');
   const overdue = inFlight.filter(({ state }) => state === 'Overdue');
   const tasks = overdue.map(({ upid }) => (upid ? `\`${upid}\`` : 'not found yet')).join(', ');
-  const message = `${progress}.${warnings}${waitNote}`;
+  const message = `${progress}.${waitNote}${warnings}`;
   const overdueWait: Wait | undefined =
     overdue.length === 0
       ? undefined
       : {
           reason: 'MigrationsOverdue',
-          cause: `The migration of ${overdue.map(describeMovedGuest).join(', ')} takes longer than its timeout.${warnings}`,
-          advice: `Check its task in Proxmox. The operator starts nothing new until that task ends. If its node is gone for good, delete the policy and create it again. Task: ${tasks}.`,
+          cause: `The migration of ${abbreviateList(overdue.map(describeMovedGuest))} takes longer than its timeout.${warnings}`,
+          advice:
+            'Check its task in Proxmox. The operator starts nothing new until that task ends. If its node is gone for good, delete the policy and create it again, which loses its cooldowns.',
+          details: `Task: ${tasks}.`,
         };
   return [
     ...workingConditions('Migrating', message, conflict, overdueWait),

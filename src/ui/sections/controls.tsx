@@ -94,6 +94,8 @@ function Approval({ policy: { namespace, name }, plan, approvable, actions }: Po
   const [opened, setOpened] = useState<PlanView & NonNullable<ClusterView['approvable']>>();
   const approve = (id: string): UiAction => ({ kind: 'Approve', namespace, name, plan: id });
   const isCurrent = opened?.id === approvable?.id;
+  const furtherMigrations = opened?.migrations.slice(MAX_CONFIRMED_MIGRATIONS) ?? [];
+  const furtherRestarts = furtherMigrations.filter(({ type }) => type === 'lxc').length;
   return (
     <>
       {plan && approvable && (
@@ -138,7 +140,10 @@ function Approval({ policy: { namespace, name }, plan, approvable, actions }: Po
               </li>
             ))}
             {opened.count > MAX_CONFIRMED_MIGRATIONS && (
-              <li>and {opened.count - MAX_CONFIRMED_MIGRATIONS} more</li>
+              <li>
+                and {opened.count - MAX_CONFIRMED_MIGRATIONS} more
+                {furtherRestarts > 0 && `, with ${countOf(furtherRestarts, 'container restart')}`}
+              </li>
             )}
           </ul>
         </Confirmation>

@@ -90,6 +90,11 @@ export function planFor(...vmids: readonly number[]): PlanStatus {
     migrationCount: vmids.length,
     migrations,
   };
+  return withPlanId(plan);
+}
+
+/** Returns the plan with the ID that belongs to its migrations. */
+export function withPlanId(plan: PlanStatus): PlanStatus {
   return { ...plan, id: planId(metadata.uid, 1, plan.time, storedMigrationsOf(plan)) };
 }
 
