@@ -206,6 +206,7 @@ function describeState({ state }: MaintainedNode, activity: MaintenanceActivity)
     if (state === 'Returning') return `${waits} to get its guests back`;
     if (state === 'Waiting' && activity.until !== undefined) return waits;
   }
+  if (activity.kind === 'Paused' && state === 'Waiting') return 'is on hold';
   if (activity.kind === 'Paused' && state === 'Draining') return `has ${activity.pause} draining`;
   if (activity.kind === 'Paused' && state === 'Returning')
     return `has ${activity.pause} getting its guests back`;

@@ -69,6 +69,7 @@ describe('the views of work that does not go on', function () {
       site.change(RETURN, site.objects().maintenances[0]?.metadata.annotations);
       await site.pass(3);
       expect(site.view().problems).to.deep.equal([]);
+      expect(rowOf(site).state).to.equal('is on hold');
       site.proxmox.control.setNodeOffline('pve2');
       await site.pass(3);
       expect(site.view().problems.map(({ title }) => title)).to.include('pve2 is offline');
