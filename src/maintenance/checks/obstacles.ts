@@ -10,6 +10,7 @@ import {
   type Guest,
   isInRequestedMaintenance,
 } from '../../balancing/model/cluster.ts';
+import { clearOnbootCommand } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { type GuestVisibility, howToSeeAllGuests } from '../../balancing/model/guest-visibility.ts';
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
@@ -29,7 +30,7 @@ import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { shortenBefore } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
-import { haResetCommands } from '../../migrations/watch/harm-messages.ts';
+import { haResetCommand } from '../../migrations/watch/harm-messages.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
@@ -360,9 +361,8 @@ function tasks({ node, impact, foreignMigrations }: RebootPreconditions): Found 
 function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions): Found {
   const [firstGuest] = wouldStart;
   if (!firstGuest || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
-  const command = `${firstGuest.type === 'qemu' ? 'qm' : 'pct'} set ${firstGuest.vmid} --onboot 0`;
   const cause = `The reboot of ${node} would start guests that are stopped: ${nameGuests(wouldStart)}.`;
-  return { cause, advice: `Clear their onboot: \`${command}\`.`, stalled: true };
+  return { cause, advice: `Clear their onboot: \`${clearOnbootCommand(firstGuest)}\`.`, stalled: true };
 }
 
 function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): readonly string[] {
@@ -383,7 +383,7 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
 }
 
 /** Says how to clear HA's `error` state. */
-export function haErrorCommands(guest: Pick<Guest, 'type' | 'vmid'>): string {
-  const [disable, start] = haResetCommands(guest);
-  return `fix the cause, then run \`${disable}\` and \`${start}\``;
+export function haErrorCommands(guest: Guest): string {
+  const cost = guest.status === 'running' ? ', which restarts the guest' : '';
+  return `fix the cause, then run \`${haResetCommand(guest)}\`${cost}`;
 }

@@ -93,19 +93,16 @@ function repairCommand(guest: HarmOnNode): string | undefined {
   const { repair } = HARM_KINDS[state];
   const command = (subcommand: string) => `${type === 'qemu' ? 'qm' : 'pct'} ${subcommand} ${vmid}`;
   const commands = locked ? [command('unlock')] : [];
-  if (repair === 'ClearHaError') commands.push(haResetCommands(guest).join(` && ${AWAIT_HA} && `));
+  if (repair === 'ClearHaError') commands.push(haResetCommand(guest));
   else if (repair === 'StopAndStart') commands.push(command('stop'), AWAIT_HA, command('start'));
   else if (repair) commands.push(command(repair));
   return commands.length === 0 ? undefined : commands.join(' && ');
 }
 
-/** Returns the commands that clear HA's `error` state, which requires disabling the service first. */
-export function haResetCommands({
-  type,
-  vmid,
-}: Pick<HarmedGuest, 'type' | 'vmid'>): readonly [string, string] {
+/** Returns the command line that clears HA's `error` state, which requires disabling the service first. */
+export function haResetCommand({ type, vmid }: Pick<HarmedGuest, 'type' | 'vmid'>): string {
   const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
-  return [`${command} disabled`, `${command} started`];
+  return `${command} disabled && ${AWAIT_HA} && ${command} started`;
 }
 
 /** Says what to do if a frozen VM's reset fails, as it does if its QEMU process hangs. Undefined for any other guest. */

@@ -105,7 +105,6 @@ export const haError = reboot(
   {
     async 'after the printed commands'(user) {
       await user.runsOnNode('--state disabled');
-      await user.runsOnNode('--state started');
     },
   },
   { withinMinutes: 4 },

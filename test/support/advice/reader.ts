@@ -1,33 +1,9 @@
 import { expect } from 'chai';
-import type { Control } from '../../../simulator/control.ts';
 import type { SimulatedSite } from './advice-world.ts';
+import { pasteIntoShell } from './node-shell.ts';
 
 /** How long a command in a node's shell takes to return. */
 const NODE_COMMAND_MS = 5_000;
-
-/** What a command in a node's shell does to the simulated cluster. */
-const NODE_COMMANDS: readonly (readonly [RegExp, (control: Control, ...values: string[]) => unknown])[] = [
-  [/^qm resume (\d+)$/, (control, vmid) => control.actAsUser(Number(vmid), 'resume')],
-  [/^(?:qm|pct) start (\d+)$/, (control, vmid) => control.actAsUser(Number(vmid), 'start')],
-  [/^(?:qm|pct) unlock (\d+)$/, (control, vmid) => control.unlockGuest(Number(vmid))],
-  [
-    /^ha-manager set \w+:(\d+) --state disabled$/,
-    (control, vmid) => control.setHaState(Number(vmid), 'stopped'),
-  ],
-  [
-    /^ha-manager set \w+:(\d+) --state started$/,
-    (control, vmid) => control.setHaState(Number(vmid), 'started'),
-  ],
-  [
-    /^ceph health mute (\w+) (\d+)d( --sticky|)$/,
-    (control, check, days, sticky) =>
-      control.muteCephCheck(check, { durationMs: Number(days) * 86_400_000, isSticky: sticky !== '' }),
-  ],
-  [
-    /^pvesh set \/cluster\/options --ha shutdown_policy=migrate$/,
-    (control) => control.setOptions({ ha: { shutdown_policy: 'migrate' } }),
-  ],
-];
 
 /** Somebody who knows nothing but one message. Each method fails if the message does not say what it does. */
 export type Reader = ReturnType<typeof readerOf>;
@@ -56,10 +32,7 @@ export function readerOf(
     reads,
     command,
     async runsOnNode(words: string): Promise<void> {
-      const line = command(words);
-      const [pattern, effect] =
-        NODE_COMMANDS.find(([known]) => known.test(line)) ?? expect.fail(`Unknown: ${line}`);
-      effect(site.simulator().control, ...(pattern.exec(line)?.slice(1) ?? []));
+      await pasteIntoShell({ simulator: site.simulator(), pass: (ms) => site.pass(ms) }, command(words));
       await site.pass(NODE_COMMAND_MS);
     },
     /** Gives every user and token the privileges that the message says are lacking. */

@@ -177,7 +177,8 @@ const OBSTACLES: readonly Obstacle[] = [
     arrange: ({ proxmox }) => proxmox.addGuest(300, 'pve3', { haManaged: true, haState: 'error' }),
     clear: ({ proxmox }) => proxmox.addGuest(300, 'pve3'),
     reason: 'GuestsLeft',
-    message: 'run `ha-manager set vm:300 --state disabled` and `ha-manager set vm:300 --state started`',
+    message:
+      'run `ha-manager set vm:300 --state disabled && sleep 20 && ha-manager set vm:300 --state started`, which restarts the guest',
   },
   {
     title: 'the other nodes have no room',
@@ -325,7 +326,7 @@ describe('a maintenance that checks the cluster', () => {
         proxmox.addGuest(950, 'pve5', { haManaged: true, haState: 'error', status: 'stopped' });
       },
       {},
-      'Guests are in the HA error state: 950. For 950, fix the cause, then run `ha-manager set vm:950 --state disabled` and `ha-manager set vm:950 --state started`.',
+      'Guests are in the HA error state: 950. For 950, fix the cause, then run `ha-manager set vm:950 --state disabled && sleep 20 && ha-manager set vm:950 --state started`.',
     ],
   ] as const) {
     it(`proceeds with a warning if ${title}`, async () => {
