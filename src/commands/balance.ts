@@ -119,7 +119,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const skip = (holder: LockHolder) => reportLocked(holder, options, isDryRun, io);
   if (sharedLock === undefined) return skip('AnyNode');
   const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
-    const { identity, formerIdentities, identityEvidence, quorate } = withConfirmedChange(
+    const { identity, formerIdentities, isOwnNode, quorate } = withConfirmedChange(
       cluster.probe,
       confirmedChange,
     );
@@ -137,7 +137,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
         spec,
         identity,
         formerIdentities,
-        identityEvidence,
+        isOwnNode,
         args: options.repeatedArgs,
         isDryRun,
         retriesNodes,

@@ -5,12 +5,7 @@ import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { MISSING_HISTORY, type MissingHistory } from '../../migrations/plan/history-source.ts';
-import {
-  type KnownCluster,
-  nameIn,
-  storedAuthorities,
-  withFingerprints,
-} from '../../proxmox/access/identity.ts';
+import { type KnownCluster, nameIn, withFingerprints } from '../../proxmox/access/identity.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { type ClusterProbe, probe } from '../../proxmox/access/probe.ts';
 import {
@@ -23,7 +18,6 @@ import { createLocalShell } from '../../proxmox/pvesh/node-shell.ts';
 import { createPveshClient } from '../../proxmox/pvesh/pvesh-client.ts';
 import { createSshShell } from '../../proxmox/pvesh/ssh-shell.ts';
 import type { CommandIo } from '../command.ts';
-import type { StateCluster } from '../state/find-state-file.ts';
 import { startReadProgress } from '../terminal/progress.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
 import { type HttpsConnection, hostOf, readConnection, sshDestinations } from './connection.ts';
@@ -34,7 +28,7 @@ export interface LiveCluster {
   readonly name: string;
   readonly client: ProxmoxClient;
   /** The cluster's state at the time of connecting. */
-  readonly probe: ClusterProbe & StateCluster;
+  readonly probe: ClusterProbe & KnownCluster;
   /** Set if the guests' history costs too much to read. */
   readonly missingHistory?: MissingHistory | undefined;
   /** Stops showing the progress of reading, for a command that goes on after its first result. */
@@ -86,11 +80,8 @@ export async function withLiveCluster<T>(
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
     const name = nameIn(probed.identity);
     const missingHistory = connection ? undefined : MISSING_HISTORY.pvesh;
-    const bundle = connection?.caCertificates;
-    const known = {
-      ...withFingerprints(probed, bundle),
-      identityEvidence: identityEvidenceOf(probed, settings, bundle),
-    };
+    const isOwnNode = backendOf(settings) === 'local';
+    const known = { ...withFingerprints(probed, connection?.caCertificates), isOwnNode };
     return await use({ name, client, probe: known, missingHistory, endProgress: progress.end });
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
@@ -99,15 +90,6 @@ export async function withLiveCluster<T>(
     progress.end();
     await client.close();
   }
-}
-
-function identityEvidenceOf(
-  cluster: KnownCluster,
-  settings: ConnectionSettings,
-  bundle: string | undefined,
-): StateCluster['identityEvidence'] {
-  if (backendOf(settings) === 'local') return 'OwnNode';
-  return storedAuthorities(cluster, bundle).length > 0 ? 'StoredCa' : 'Name';
 }
 
 /** Opens a client for the `local` or the `ssh` backend. */

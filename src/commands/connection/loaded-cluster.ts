@@ -18,6 +18,7 @@ import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.
 import type { Logger } from '../../lib/logger.ts';
 import { type HistorySource, historyFrom, MISSING_HISTORY } from '../../migrations/plan/history-source.ts';
 import { balanceSettings } from '../../policy/settings.ts';
+import type { KnownCluster } from '../../proxmox/access/identity.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import { type BackupSchedule, createBackupSchedule } from '../../proxmox/guests/backup-schedule.ts';
@@ -47,7 +48,6 @@ import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy, type PolicyFile } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { createOwnGuestFinder, identifyMachine, type OwnGuestFinder } from '../maintenance/own-guest.ts';
-import type { StateCluster } from '../state/find-state-file.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
 import type { LiveCluster } from './live-cluster.ts';
 
@@ -56,7 +56,7 @@ export interface LoadedCluster {
   /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
   /** The identity of a live cluster, which selects its state file. */
-  readonly identity?: StateCluster;
+  readonly identity?: KnownCluster;
   readonly inventory: Inventory;
   /** The Proxmox user that has read the cluster. A snapshot may not name it. */
   readonly user?: string | undefined;

@@ -2,10 +2,10 @@ import { invalidInput, type OperatorError } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import {
   isIdentityOf,
+  type KnownCluster,
   keyIn,
   keyOfAuthority,
   nameIn,
-  type ProbedIdentity,
   parseAuthorities,
 } from '../../proxmox/access/identity.ts';
 
@@ -30,7 +30,7 @@ export function lacksToken(stored: ClusterAccess | undefined): boolean {
   return stored === undefined || stored.tokenSecret === PENDING_SECRET;
 }
 
-export interface ClusterName extends Omit<ProbedIdentity, 'identityProven'> {
+export interface ClusterName extends KnownCluster {
   readonly name: string;
   /** The endpoints of the command line. Empty if init has logged in through pvesh, without `--endpoint`. */
   readonly givenEndpoints: readonly string[];
@@ -61,12 +61,14 @@ export function isCreatedFor(
   const keys = storedKeys.length > 0 ? storedKeys : present([keyIn(known.identity ?? '')]);
   if (keys.length > 0) return keys.some((key) => isIdentityOf(`${name}/${key}`, cluster));
   // A set-up with ACME or custom certificates stores no cluster's CA, so its endpoints tell two clusters apart.
-  const { givenEndpoints, caFingerprint } = cluster;
+  const { givenEndpoints, formerIdentities = [] } = cluster;
   if (givenEndpoints.some((endpoint) => known.endpoints?.includes(endpoint)))
     return isIdentityOf(name, cluster);
+  if (keyIn(recorded) !== undefined || formerIdentities.includes(recorded))
+    return isIdentityOf(recorded, cluster);
+  // An unknown fingerprint may be from before a renewal, and init has no way to confirm that.
   const isElsewhere = givenEndpoints.length > 0 && Boolean(known.endpoints?.length);
-  const isConclusive = keyIn(recorded) !== undefined || recorded === `${name}/${caFingerprint}`;
-  return isIdentityOf(recorded, cluster) && (isConclusive || !isElsewhere);
+  return isIdentityOf(name, cluster) && !isElsewhere;
 }
 
 /**

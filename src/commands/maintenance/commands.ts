@@ -138,7 +138,7 @@ async function maintain(
 
   async function runOn(cluster: LiveCluster): Promise<ExitCode> {
     const { client, probe } = cluster;
-    const { identity, formerIdentities, identityEvidence } = probe;
+    const { identity, formerIdentities, isOwnNode } = probe;
     cluster.endProgress();
     const stop = io.stopSignal();
     if (wish && rebootsNodes(action) && !isDryRun) {
@@ -184,7 +184,7 @@ async function maintain(
             spec: (policy ?? defaultPolicy()).spec,
             identity,
             formerIdentities,
-            identityEvidence,
+            isOwnNode,
             args,
             isDryRun,
           }),

@@ -8,11 +8,6 @@ import { readIfPresent } from '../files/state-directory.ts';
 
 /** Finds a cluster's state file in a directory. A file keeps its name and its lock when the cluster's identity changes. */
 
-export interface StateCluster extends KnownCluster {
-  /** What says whether a file with a certificate's fingerprint is the cluster's. The default is `Name`. */
-  readonly identityEvidence?: 'OwnNode' | 'StoredCa' | 'Name' | undefined;
-}
-
 /** Returns the name of a new state file, such as `balance-lab-0a1b2c3d.json`. */
 export function fileNameOf(identity: string): string {
   return `balance-${nameIn(identity).replace(/[^\w-]/g, '_')}-${hash('sha256', identity).slice(0, 8)}.json`;
@@ -24,7 +19,7 @@ export function fileNameOf(identity: string): string {
  */
 export async function findStateFile(
   directory: string,
-  { identity, formerIdentities = [] }: StateCluster,
+  { identity, formerIdentities = [] }: KnownCluster,
 ): Promise<string> {
   const ownName = fileNameOf(identity);
   const stemOf = (name: string) => name.replace(/[\da-f]{8}\.json$/, '');

@@ -9,17 +9,16 @@ import { withPastWork } from '../../maintenance/status/owner-histories.ts';
 import { historyRecordOf } from '../../migrations/record/cluster-history.ts';
 import { withRootDepartures } from '../../migrations/record/foreign-moves.ts';
 import type { WatchContext } from '../../migrations/watch/watch-guests.ts';
-import { unacceptedHarm, type WatchRecord, watchRecordOf } from '../../migrations/watch/watch-record.ts';
+import { type WatchRecord, watchRecordOf } from '../../migrations/watch/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import {
   changeOfIdentity,
   describeChangeOfIdentity,
-  isCertainIdentityOf,
   isIdentityOf,
+  type KnownCluster,
 } from '../../proxmox/access/identity.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import type { StateCluster } from './find-state-file.ts';
 import { balanceCommand, createRunWatch, type RunWatch } from './run-watch.ts';
 
 /** Storage for the state that `cslb balance` keeps between runs. */
@@ -34,7 +33,7 @@ export interface StateFile {
   write(text: string): Promise<void>;
 }
 
-interface RunRecordOptions extends Pick<Policy, 'statedMode'>, StateCluster {
+interface RunRecordOptions extends Pick<Policy, 'statedMode'>, KnownCluster {
   readonly store: StateFile;
   readonly spec: BalancePolicySpec;
   /** The run's command line. */
@@ -71,13 +70,13 @@ export async function createRunRecord({
   spec,
   identity,
   formerIdentities,
-  identityEvidence,
+  isOwnNode,
   args = [],
   isDryRun = spec.mode === 'DryRun',
   retriesNodes = false,
   statedMode,
 }: RunRecordOptions): Promise<RunRecord> {
-  const known = await readStoredState(store, { identity, formerIdentities, identityEvidence }, args);
+  const known = await readStoredState(store, { identity, formerIdentities, isOwnNode }, args);
   const firstIdentity = known?.identity ?? identity;
   let storedIdentity = known?.latestIdentity ?? identity;
   const runs = (known?.runs ?? 0) + 1;
@@ -177,11 +176,11 @@ export type StoredState = NonNullable<ReturnType<typeof parseStateFile>>;
  */
 export async function readStoredState(
   { name, unusedName, read }: StateFile,
-  cluster: StateCluster,
+  cluster: KnownCluster,
   args: readonly string[],
 ): Promise<StoredState | undefined> {
   const state = parseStateFile(await read(), name);
-  if (!state || isStateOf(state, cluster)) return state;
+  if (!state || isIdentityOf(state.latestIdentity, cluster)) return state;
   const confirm = balanceCommand([
     ...args,
     '--same-cluster',
@@ -194,16 +193,6 @@ export async function readStoredState(
     `${describeChangeOfIdentity(state.latestIdentity, cluster.identity)}, so ${name} may be another cluster's state, and nothing migrates. ` +
       `If it is the same cluster, and only its name or CA has changed, run \`${confirm}\`. If it is another cluster, ${startAfresh}.`,
   );
-}
-
-/** Whether a state is about the cluster. An unknown fingerprint may be from before a renewal, or another cluster's. */
-function isStateOf(state: StoredState, cluster: StateCluster): boolean {
-  const { latestIdentity, maintenance, endedMaintenance, status, watch } = state;
-  const { identityEvidence = 'Name' } = cluster;
-  const guests = [...(status.migrations ?? []), ...(status.displaced ?? []), ...unacceptedHarm(watch)];
-  const hasWork = guests.length > 0 || (maintenance ?? endedMaintenance) !== undefined;
-  const isNameEnough = identityEvidence === 'OwnNode' || (identityEvidence === 'Name' && !hasWork);
-  return (isNameEnough ? isIdentityOf : isCertainIdentityOf)(latestIdentity, cluster);
 }
 
 /**

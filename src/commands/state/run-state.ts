@@ -3,11 +3,12 @@ import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
+import type { KnownCluster } from '../../proxmox/access/identity.ts';
 import type { CommandIo } from '../command.ts';
 import { stateDirectory } from '../files/state-directory.ts';
 import { type RunLock, takeClusterLock } from './cluster-lock.ts';
 import { type LockTaker, takeFileLock } from './file-lock.ts';
-import { fileNameOf, findStateFile, type StateCluster } from './find-state-file.ts';
+import { fileNameOf, findStateFile } from './find-state-file.ts';
 import { makeParentDirectory, recordFile } from './record-file.ts';
 import type { StateFile } from './run-record.ts';
 import { isMounted, lacksQuorum, sharedRecordFile } from './shared-state.ts';
@@ -23,7 +24,7 @@ interface RunState {
 }
 
 interface StateRequest {
-  readonly cluster: StateCluster;
+  readonly cluster: KnownCluster;
   readonly isDryRun: boolean;
   readonly taker: LockTaker;
 }
@@ -90,7 +91,7 @@ export async function openRunState(
  */
 export async function readOnlyState(
   location: StateLocation,
-  cluster: StateCluster,
+  cluster: KnownCluster,
   env: CommandIo['env'],
 ): Promise<StateFile> {
   if (location.kind === 'Local' && location.file !== undefined) return recordFile(location.file, true);

@@ -5,7 +5,6 @@ import { shellQuote } from '../../lib/text/shell-quote.ts';
 import {
   changeOfIdentity,
   describeChangeOfIdentity,
-  isCertainIdentityOf,
   isIdentityOf,
   type KnownCluster,
 } from '../../proxmox/access/identity.ts';
@@ -35,15 +34,6 @@ export function fateOfRecords(
   );
 }
 
-/** Whether work of a policy or a maintenance is on the cluster. A status with an identity has passed the stricter check. */
-export function isWorkOn(
-  { status }: StoredPolicy | StoredMaintenance,
-  identity: string,
-  cluster: KnownCluster,
-): boolean {
-  return (status?.identity === undefined ? isCertainIdentityOf : isIdentityOf)(identity, cluster);
-}
-
 /**
  * Rejects a migration or a maintenance that began on another cluster, because it can be followed only there.
  * @param work The work's identity, and a clause that says what is going on.
@@ -54,7 +44,7 @@ export function rejectForeignWork(
   work: { readonly identity: string; readonly clause: string },
   cluster: KnownCluster,
 ): void {
-  if (isWorkOn(owner, work.identity, cluster)) return;
+  if (isIdentityOf(work.identity, cluster)) return;
   const {
     kind,
     metadata: { namespace },

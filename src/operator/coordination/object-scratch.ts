@@ -1,3 +1,4 @@
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
 import type { PolicyScratch } from '../../policy/evaluation/evaluation-context.ts';
@@ -35,11 +36,20 @@ export interface ObjectScratch extends PolicyScratch {
   fullNodes?: readonly string[] | undefined;
 }
 
-export function withIdentity<S extends { readonly identity?: string }>(
+/**
+ * Gives a status and its running work the cluster's present identity, because a later probe may no longer know their
+ * former one. A migration loses its proof with that identity, because a user's confirmation proves nothing.
+ */
+export function withIdentity<S extends Pick<NodeMaintenanceStatus, 'identity' | 'migrations' | 'reboot'>>(
   status: S,
   { identity }: Pick<ObjectScratch, 'identity'>,
 ): S {
-  return identity === undefined ? status : { ...status, identity };
+  if (identity === undefined) return status;
+  const migrations = status.migrations?.map((entry) =>
+    entry.identity === identity ? entry : { ...entry, identity, identityProven: false },
+  );
+  const reboot = status.reboot && { ...status.reboot, identity };
+  return { ...status, identity, ...(migrations && { migrations }), ...(reboot && { reboot }) };
 }
 
 export type ObjectScratches = ReturnType<typeof createObjectScratches>;

@@ -19,9 +19,9 @@ import {
 import { failedWithGuests, isRebootUnfinished, rebootingNode } from '../../maintenance/state/node-entries.ts';
 import { isOffline } from '../../maintenance/state/offline-nodes.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
+import { isIdentityOf } from '../../proxmox/access/identity.ts';
 import { NO_CLUSTER } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf, type StoredMaintenance } from '../../resources/kinds.ts';
-import { isWorkOn } from '../coordination/cluster-change.ts';
 import type { ClusterSource, FoundCluster } from '../coordination/find-cluster.ts';
 import { peerKey } from '../coordination/peers.ts';
 import type { ConnectedObjectContext, ObjectContext } from './maintenance-services.ts';
@@ -201,7 +201,7 @@ export function clusterOfReboot(
   const state = directory.get(clusterKeyOf(maintenance));
   const connection = state?.kind === 'Ready' ? state : state?.reachable;
   const reboot = maintenance.status?.reboot;
-  if (!connection || (reboot && !isWorkOn(maintenance, reboot.identity, connection))) return undefined;
+  if (!connection || (reboot && !isIdentityOf(reboot.identity, connection))) return undefined;
   const { identity, identityProven, formerIdentities, proxmox } = connection;
   return { identity, identityProven, formerIdentities, proxmox, notReady: undefined };
 }

@@ -38,11 +38,9 @@ export interface ClusterIdentity {
 }
 
 /** What decides whether a stored record is about a cluster. */
-export type KnownCluster = Pick<ClusterIdentity, 'identity' | 'formerIdentities'>;
-
-export interface ProbedIdentity extends ClusterIdentity {
-  /** The fingerprint of the root CA's present certificate. */
-  readonly caFingerprint?: string | undefined;
+export interface KnownCluster extends Pick<ClusterIdentity, 'identity' | 'formerIdentities'> {
+  /** Whether the program runs on a node of the cluster, where no record can be about another cluster of that name. */
+  readonly isOwnNode?: boolean | undefined;
 }
 
 /**
@@ -56,7 +54,7 @@ export async function readIdentity(
   reader: BoundReader,
   { name, nodes }: Pick<Corosync, 'name' | 'nodes'>,
   responses: readonly Pick<ProxmoxResponse, 'certificate'>[],
-): Promise<ProbedIdentity> {
+): Promise<ClusterIdentity> {
   const response = await unlessError(
     reader.read(certificates, '/nodes/localhost/certificates/info'),
     'NotImplemented',
@@ -68,55 +66,40 @@ export async function readIdentity(
   if (response === undefined || authority === undefined) return { identity: name, identityProven: false };
   const key = keyOfAuthority(authority);
   const presented = new Set([...responses, response].map(({ certificate }) => certificate));
-  return {
-    identity: `${name}/${key}`,
-    identityProven: [...presented].every((certificate) => isSignedBy(authority, certificate)),
-    // A single node goes by its own name, and `pvecm create` keeps its CA. Proxmox lists the nodes in any order.
-    formerIdentities: nodes.map((node) => `${node.name}/${key}`).toSorted(),
-    caFingerprint: authority.fingerprint256,
-  };
+  // A single node goes by its own name, and `pvecm create` keeps its CA. Proxmox lists the nodes in any order.
+  const formerIdentities = nodes.map((node) => `${node.name}/${key}`).toSorted();
+  const identityProven = [...presented].every((certificate) => isSignedBy(authority, certificate));
+  return withCertificates({ identity: `${name}/${key}`, identityProven, formerIdentities }, [authority]);
 }
 
 /**
- * Whether a record with this identity is about the cluster. An identity without a key matches by its name. Never use
+ * Whether a record with this identity is about the cluster. An identity that names no CA matches by its name. Never use
  * this across namespaces, where only equal and proven identities count.
  */
 export function isIdentityOf(stored: string | undefined, cluster: KnownCluster): boolean {
   if (stored === undefined) return false;
-  const identities = [cluster.identity, ...(cluster.formerIdentities ?? [])];
-  return keyIn(stored) === undefined
-    ? identities.some((identity) => nameIn(identity) === nameIn(stored))
-    : identities.includes(stored);
+  const identities = identitiesOf(cluster);
+  const mustBeKnown = keyIn(stored) !== undefined || (hasFingerprint(stored) && !cluster.isOwnNode);
+  return mustBeKnown ? identities.includes(stored) : identities.map(nameIn).includes(nameIn(stored));
+}
+
+function identitiesOf({ identity, formerIdentities = [] }: KnownCluster): readonly string[] {
+  return [identity, ...formerIdentities];
 }
 
 /**
- * Like `isIdentityOf`, for a record that moves guests. A certificate's fingerprint does not match by its name, because
- * it may belong to another cluster of that name.
- */
-export function isCertainIdentityOf(stored: string, cluster: KnownCluster): boolean {
-  return hasFingerprint(stored)
-    ? [cluster.identity, ...(cluster.formerIdentities ?? [])].includes(stored)
-    : isIdentityOf(stored, cluster);
-}
-
-/**
- * Adds the identities that have the fingerprint of one of the CA's certificates, the present one first.
+ * Adds the identities that have the fingerprint of a stored certificate of the cluster's CA.
  * @param bundle The certificates that the connection trusts. They usually include the CA's from before a renewal.
  */
-export function withFingerprints<T extends ProbedIdentity>(cluster: T, bundle: string | undefined): T {
-  const { identity, caFingerprint, formerIdentities = [] } = cluster;
-  if (caFingerprint === undefined) return cluster;
-  const fingerprints = [
-    caFingerprint,
-    ...storedAuthorities(cluster, bundle).map((each) => each.fingerprint256),
-  ];
-  const identities = unique(fingerprints).map((fingerprint) => `${nameIn(identity)}/${fingerprint}`);
-  return { ...cluster, formerIdentities: [...formerIdentities, ...identities] };
+export function withFingerprints<T extends KnownCluster>(cluster: T, bundle = ''): T {
+  const isOwn = (authority: X509Certificate) => keyOfAuthority(authority) === keyIn(cluster.identity);
+  return withCertificates(cluster, parseAuthorities(bundle).filter(isOwn));
 }
 
-/** Returns the certificates of a bundle that have the key of the cluster's CA. */
-export function storedAuthorities({ identity }: KnownCluster, bundle = ''): readonly X509Certificate[] {
-  return parseAuthorities(bundle).filter((authority) => keyOfAuthority(authority) === keyIn(identity));
+function withCertificates<T extends KnownCluster>(cluster: T, authorities: readonly X509Certificate[]): T {
+  const names = identitiesOf(cluster).map(nameIn);
+  const added = authorities.flatMap(({ fingerprint256 }) => names.map((name) => `${name}/${fingerprint256}`));
+  return { ...cluster, formerIdentities: unique([...(cluster.formerIdentities ?? []), ...added]) };
 }
 
 /** Returns the value with which a user confirms a change of identity. It names both, so it covers no later change. */

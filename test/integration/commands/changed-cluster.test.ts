@@ -120,15 +120,17 @@ describe("cslb, after a change of the cluster's CA,", () => {
       expect([100, 101].map(site.simulator.cluster.nodeOf)).to.deep.equal(['pve1', 'pve1']);
     });
 
-    it(`${hasCa ? 'refuses' : 'takes'} a mere history with an unknown fingerprint, ${hasCa ? 'with' : 'without'} a stored CA`, async () => {
+    it(`shows a mere history with an unknown fingerprint only once it is confirmed, ${hasCa ? 'with' : 'without'} a stored CA`, async () => {
       const site = await openSite([4, 4, 4, 4, 4, 4, 4]);
       site.setMode('Automatic');
       await site.run(['balance', '--config-file', site.config]);
       site.storeFingerprint(OTHER_FINGERPRINT);
       if (!hasCa) site.forgetCa();
       const { code, stderr } = await site.run(['history']);
+      expect(code, stderr).to.equal(2);
 
-      expect(code, stderr).to.equal(hasCa ? 2 : 0);
+      await site.run(printedWords(stderr, 'cslb balance'));
+      expect((await site.run(['history'])).stdout).to.include('g10');
     });
   }
 

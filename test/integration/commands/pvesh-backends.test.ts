@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -97,6 +97,17 @@ describe('cslb through pvesh', function () {
       );
       // The migration runs on pve1, so it survives the loss of pve2 or of the connection.
       expect(on.node.units()).to.deep.equal(['pve1']);
+    });
+
+    it("opens a state from before a renewal of the cluster's CA without a confirmation", async () => {
+      const file = join(on.folder, 'state.json');
+      const identity = `lab/${Array.from({ length: 32 }, () => 'AB').join(':')}`;
+      writeFileSync(file, JSON.stringify({ version: 1, identity, uid: 'state', runs: 1, status: {} }));
+      const flags = ['--dry-run', '--state', file];
+      const { code, stderr } = await run([...local, ...flags], on.node.env);
+
+      expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' });
+      expect((await run([...ARGS, ...flags], on.lab.env)).stderr).to.include('--same-cluster');
     });
 
     it('leaves a migration alone when it is killed, and the next run follows it', async () => {

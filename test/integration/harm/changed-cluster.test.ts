@@ -2,21 +2,17 @@
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
-import { findCondition } from '../../../src/api/condition-updates.ts';
-import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
-import { fieldsOf } from '../../../src/lib/fields.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
+import { openAdviceWorld } from '../../support/advice/advice-world.ts';
 import {
-  BALANCE_POLICIES,
-  NODE_MAINTENANCES,
-  PVE_CLUSTERS,
-  type StoredCluster,
-  type StoredPolicy,
-} from '../../../src/resources/kinds.ts';
-import { type AdviceWorld, NAMESPACE, openAdviceWorld } from '../../support/advice/advice-world.ts';
+  CLUSTER,
+  MAINTENANCE,
+  POLICY,
+  type ChangingWorld as World,
+  withViews,
+} from '../../support/advice/changing-world.ts';
 import { TWO_HOT_NODES } from '../../support/advice/clusters.ts';
-import { kubernetesUser } from '../../support/advice/operator-situation.ts';
 import { MAINTAINER_TOKEN } from '../../support/lab/balance-scenario.ts';
-import { MINUTE_MS } from '../../support/maintenance/host-world.ts';
 import {
   container,
   MAINTENANCE_PRIVILEGES,
@@ -24,14 +20,8 @@ import {
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
-import { fingerprintOf, renamed } from '../../support/released/resumed-cluster.ts';
 import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
 
-type Target = readonly [ResourceKind, string];
-
-const CLUSTER: Target = [PVE_CLUSTERS, 'lab'];
-const POLICY: Target = [BALANCE_POLICIES, 'lab'];
-const MAINTENANCE: Target = [NODE_MAINTENANCES, 'kernel'];
 const ONE_AT_A_TIME = { migration: { concurrency: { total: 1 } } };
 
 const migrationsOn = ({ cluster }: Simulator) => cluster.tasks().filter(({ source }) => source).length;
@@ -51,56 +41,6 @@ function threeNodes(vmGibibytes = 4): ScenarioDocument {
   return ordinaryCluster(guests, { users });
 }
 
-function withViews(world: AdviceWorld) {
-  const condition = (target: Target, type: 'Ready' | 'Stalled' | 'Complete') =>
-    findCondition(world.read(...target)?.status?.conditions, type);
-  const status = () => (world.read(...CLUSTER) as StoredCluster).status ?? {};
-  const minutes = (count: number, isDone?: () => boolean) => world.pass(count * MINUTE_MS, isDone);
-  const { control, caCertificate } = world.simulator();
-  return {
-    ...world,
-    condition,
-    minutes,
-    control,
-    records: () => ({ harmedGuests: status().harmedGuests, history: status().history }),
-    stalledReason: (target: Target) => condition(target, 'Stalled')?.reason,
-    /** Runs the command with these words from the object's message. */
-    follow: (target: Target, words: string) =>
-      kubernetesUser(condition(target, 'Stalled')?.message ?? '', world, target).runs(words),
-    /** Gives the cluster a CA with a new key, and stores that CA in the Secret. */
-    async rotateCa() {
-      await world.editSecret({ 'ca.crt': await control.rotateCa() });
-      await minutes(3);
-    },
-    async pointAt(simulator: Simulator) {
-      await world.editSecret({ endpoints: simulator.url, 'ca.crt': simulator.caCertificate });
-      await world.patch(PVE_CLUSTERS, 'lab', { spec: { endpoints: [simulator.url] } });
-      await minutes(3);
-    },
-    /** Ends the operator, and gives every record the identity that builds up to 733725b have stored. */
-    storeFingerprints() {
-      world.killOperator();
-      const names = new Map([[status().identity ?? '', `lab/${fingerprintOf(caCertificate)}`]]);
-      for (const { kind } of [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES])
-        for (const object of world.api.all(kind)) world.api.put(renamed(object, names));
-      // Those builds have no identity in the status of a policy or a maintenance.
-      for (const { kind } of [BALANCE_POLICIES, NODE_MAINTENANCES])
-        for (const object of world.api.all(kind)) {
-          const { identity: _, ...rest } = fieldsOf(fieldsOf(object).status);
-          world.api.put({ ...object, ...{ status: rest } });
-        }
-    },
-    /** Creates the PveCluster again while no operator runs, so that only the owners' records are left. */
-    async recreateCluster() {
-      world.killOperator();
-      world.api.remove('PveCluster', `${NAMESPACE}/lab`);
-      await world.addCluster('lab');
-    },
-  };
-}
-
-type World = ReturnType<typeof withViews>;
-
 /** The orders of a renewal and our own upgrade. */
 const RENEWALS: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   'a renewal of the CA': ({ control }) => control.renewCa(),
@@ -110,6 +50,13 @@ const RENEWALS: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
     world.startOperator();
   },
   async 'our upgrade and then a renewal of the CA'(world) {
+    world.storeFingerprints();
+    world.startOperator();
+    await world.pass(5_000);
+    await world.control.renewCa();
+  },
+  async 'our upgrade and then a renewal of a CA that is not stored'(world) {
+    await world.forgetCa();
     world.storeFingerprints();
     world.startOperator();
     await world.pass(5_000);
@@ -308,6 +255,34 @@ describe("a change of the cluster's CA or endpoints", () => {
 
     expect(world.stalledReason(MAINTENANCE)).to.equal('ClusterChanged');
     expect(writesTo(other)).to.deep.equal([]);
+  });
+
+  it('migrates nothing on another cluster of the same name, if the records are from before our upgrade', async () => {
+    const world = await open(threeNodes());
+    await world.addPolicy();
+    await world.minutes(1);
+    const other = await world.addSimulator({ scenario: proxmoxDocument('lab') });
+    world.storeFingerprints();
+    await world.pointAt(other);
+    await world.forgetCa();
+    world.startOperator();
+    await world.minutes(5);
+
+    expect(writesTo(other)).to.deep.equal([]);
+    expect(world.stalledReason(CLUSTER)).to.equal('ClusterChanged');
+  });
+
+  it('keeps a stop at harm once it is confirmed, if a CA that is not stored was renewed before our upgrade', async () => {
+    const world = await stoppedAtHarm();
+    const records = world.records();
+    world.storeFingerprints();
+    await world.forgetCa();
+    await world.control.renewCa();
+    world.startOperator();
+    await world.minutes(1);
+    await world.follow(CLUSTER, 'same-cluster');
+    await world.minutes(3);
+    expectStop(world, records);
   });
 
   /** The ways to give the PveCluster another cluster. */

@@ -6,7 +6,7 @@ import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
-import { ADVICE_FOR_A_COPY, isIdentityOf, nameIn } from '../../../proxmox/access/identity.ts';
+import { ADVICE_FOR_A_COPY, nameIn } from '../../../proxmox/access/identity.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_POLICIES,
@@ -220,7 +220,7 @@ async function findDuplicate(
   if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return undefined;
   return items.find((item) =>
     item.metadata.namespace === namespace
-      ? isIdentityOf(item.status?.identity, cluster) || isOwn(item)
+      ? isCreatedFor(item.status?.identity, cluster, {}) || isOwn(item)
       : item.status?.identity === identity && isInUse(item),
   );
 }

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { OTHER_CLUSTER } from '../../../../src/api/resource.ts';
 import { fateOfRecords, rejectForeignWork } from '../../../../src/operator/coordination/cluster-change.ts';
+import { withIdentity } from '../../../../src/operator/coordination/object-scratch.ts';
 import { policyWith } from '../../../support/policies/cluster-states.ts';
 import { storedCluster } from '../../../support/policies/stored-cluster.ts';
 
@@ -62,9 +63,20 @@ describe("a policy's migration", () => {
     expect(follow(fingerprinted)).to.throw('has another CA certificate than before');
   });
 
+  const statusWith = (identity: string) => {
+    const place = { vmid: 101, type: 'qemu', name: 'web', source: 'pve1', target: 'pve2' } as const;
+    const intent = { id: 'first', state: 'Running', intentTime: '2026-01-01T00:00:00Z' } as const;
+    return withIdentity({ migrations: [{ ...place, ...intent, identity, identityProven: true }] }, PROBED);
+  };
+
   it('is followed after a renewal, once the status has the identity of the cluster', () => {
-    const policy = { ...policyWith({}), status: PROBED };
-    const work = { identity: fingerprinted, clause: 'guest 101 is migrating' };
-    expect(() => rejectForeignWork(policy, work, PROBED)).to.not.throw();
+    expect(follow(statusWith(fingerprinted).migrations[0]?.identity ?? fingerprinted)).to.not.throw();
+  });
+
+  it('counts across namespaces only while it has the identity that was proven', () => {
+    const proofs = [PROBED.identity, 'lab/key:aa'].map(
+      (each) => statusWith(each).migrations[0]?.identityProven,
+    );
+    expect(proofs).to.deep.equal([true, false]);
   });
 });

@@ -5,7 +5,8 @@ import {
   withConfirmedChange,
 } from '../../../../src/proxmox/access/identity.ts';
 
-const CLUSTER = { identity: 'lab/key:aa', formerIdentities: ['pve1/key:aa'] };
+const fingerprint = (pair: string) => Array.from({ length: 32 }, () => pair).join(':');
+const CLUSTER = { identity: 'lab/key:aa', formerIdentities: ['pve1/key:aa', `lab/${fingerprint('A1')}`] };
 
 describe('a stored identity', () => {
   for (const [stored, situation, isOwn] of [
@@ -15,12 +16,25 @@ describe('a stored identity', () => {
     ['pve1/key:aa', 'of one of its nodes, with the same key', true],
     ['pve1/key:bb', 'of one of its nodes, with another key', false],
     ['lab', 'with the name alone', true],
-    ['lab/A1:31', "with the name and a certificate's fingerprint", true],
-    ['other/A1:31', "with another name and a certificate's fingerprint", false],
+    ['lab/sha256:a131', 'with the name and a digest that names no CA', true],
+    ['other/sha256:a131', 'with another name and a digest that names no CA', false],
+    [`lab/${fingerprint('A1')}`, "with the name and a known certificate's fingerprint", true],
+    [`lab/${fingerprint('B2')}`, "with the name and an unknown certificate's fingerprint", false],
+    [`other/${fingerprint('A1')}`, "with another name and a known certificate's fingerprint", false],
     [undefined, 'that is missing', false],
   ] as const) {
     it(`${situation} is ${isOwn ? '' : 'not '}the cluster's`, () => {
       expect(isIdentityOf(stored, CLUSTER)).to.equal(isOwn);
+    });
+  }
+
+  for (const [stored, situation, isOwn] of [
+    [`lab/${fingerprint('B2')}`, 'an unknown fingerprint', true],
+    [`other/${fingerprint('B2')}`, 'another name', false],
+    ['lab/key:bb', 'another key', false],
+  ] as const) {
+    it(`with ${situation} is ${isOwn ? '' : 'not '}the cluster's on one of its nodes`, () => {
+      expect(isIdentityOf(stored, { ...CLUSTER, isOwnNode: true })).to.equal(isOwn);
     });
   }
 

@@ -44,8 +44,10 @@ describe('probe', () => {
     expect(found).to.deep.equal({
       version: '9.1.2',
       identity: `lab/${KEY}`,
-      formerIdentities: [`pve1/${KEY}`, `pve2/${KEY}`, `pve3/${KEY}`],
-      caFingerprint: fingerprint256,
+      formerIdentities: [
+        ...['pve1', 'pve2', 'pve3'].map((name) => `${name}/${KEY}`),
+        ...['lab', 'pve1', 'pve2', 'pve3'].map((name) => `${name}/${fingerprint256}`),
+      ],
       identityProven: false,
       quorate: true,
       offlineNodes: [],
