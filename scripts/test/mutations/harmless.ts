@@ -234,7 +234,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/judge-look.ts',
-    counts: { retreatStep: 1, reportsRefusal: 1, afterLook: 1 },
+    counts: { retreatStep: 1, reportsRefusal: 1, afterFinding: 1 },
     reason: NARROWS,
   },
   {
@@ -244,7 +244,12 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/node-trust.ts',
-    counts: { withRepairedStart: 1 },
+    counts: { withRepairedStart: 1, withStranding: 1 },
+    reason: 'A list that is undefined counts as absent.',
+  },
+  {
+    file: 'src/migrations/watch/watch-record.ts',
+    counts: { withoutStranding: 1 },
     reason: 'A list that is undefined counts as absent.',
   },
   {

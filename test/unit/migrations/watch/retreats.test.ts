@@ -243,6 +243,19 @@ describe('a node that has stranded a container, because the token may not start 
     expect(reasonAt(WEEK, { incidents: [FAILURE] })).to.equal(undefined);
   });
 
+  it('is not said to open within a day, unlike a node whose container was brought back', () => {
+    expect(reasonAt(3_600, RECORD)).to.contain('receives no guests, because');
+    expect(reasonAt(3_600, { incidents: [FAILURE] })).to.contain(
+      'receives no guests for up to a day, because',
+    );
+  });
+
+  it('counts once for an acceptance while its container is listed too, and a later guest does not count', () => {
+    const later = harmed({ vmid: 103, harmTime: timeAt(61) });
+    const record = { ...RECORD, harmedGuests: [inStage('Forbidden'), harmed({ vmid: 102 }), later] };
+    expect(vmidsToAccept(record, msAt(60))).to.deep.equal([101, 102]);
+  });
+
   it('is told to use --retry-nodes only once that opens the node', () => {
     expect(reasonAt(3_600, RECORD)).to.match(/fixed, reboot the node \(which stops its guests\)$/);
     expect(reasonAt(WEEK, RECORD)).to.match(
