@@ -1,4 +1,3 @@
-// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { EventDocument } from '../../../simulator/scenario/event-document.ts';
@@ -10,7 +9,7 @@ import { runningSimulators } from '../../support/simulator/running-simulators.ts
 import { labScenario, ROOT_TOKEN, rootWithToken } from '../../support/simulator/scenarios.ts';
 import { drive } from '../../support/virtual-time/drive.ts';
 
-describe('harm in the simulator', () => {
+describe('harm in the simulator @extended', () => {
   const simulators = runningSimulators();
   let simulator: Simulator;
 

@@ -1,4 +1,3 @@
-// @extended: It tests the simulator, and not the product.
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { startBackup } from '../../../simulator/guests/backup.ts';
@@ -17,7 +16,7 @@ function wait(cluster: Cluster, seconds: number): void {
   cluster.timeline.advanceTo(cluster.now() + seconds * 1000);
 }
 
-describe('the simulated load', () => {
+describe('the simulated load @extended', () => {
   it('is what guests and the node itself ask for', () => {
     const cluster = createWorld();
     const load = nodeLoad(cluster, cluster.node('pve1'));
