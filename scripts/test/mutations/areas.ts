@@ -180,7 +180,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/api/node-states.test.ts',
-      'test/unit/maintenance/return/{moved-guests,requested-return,return-guests,return-order,return-steps,return-timer}.test.ts',
+      'test/unit/maintenance/return/{ha-guests,moved-guests,requested-return,return-guests,return-order,return-steps,return-timer}.test.ts',
     ],
   },
   'failed-migrations': {

@@ -9,6 +9,7 @@ import { startsOnlyByOnboot } from '../../balancing/model/guest-activity.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -17,7 +18,12 @@ import { closedWindowWait, nextGap, untilNextWindow, windowState } from '../../p
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
 import { describeNetworkChanges, fitnessScope } from '../checks/fitness.ts';
-import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../checks/obstacles.ts';
+import {
+  assessObstacles,
+  describeOrderOfEnds,
+  describeStayingTemplates,
+  type NodeSurvey,
+} from '../checks/obstacles.ts';
 import { warnOfPowerOff } from '../checks/power-off.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
 import { absentGuests, homesOf } from '../homes/guest-homes.ts';
@@ -109,7 +115,7 @@ export async function readPreRebootFacts(
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     powerOffWarning: warnOfPowerOff(place, undefined),
-    templatesNote: describeStayingTemplates(place),
+    keptEmptyNotes: present([describeStayingTemplates(place), describeOrderOfEnds(place)]),
     notes: [],
     isBackupRunning: false,
     guests: [],
@@ -188,6 +194,9 @@ export async function surveyNode(
   });
   const entries = [...(record.object.status?.migrations ?? []), ...peers.migrations().entries];
   const scope = fitnessScope(action, state);
+  // A move that HA keeps repeating is no task to wait for, and is reported by itself.
+  const mayEnd = ({ vmid }: Pick<Guest, 'vmid'>) =>
+    !inventory.cluster.guests.some((guest) => guest.vmid === vmid && guest.ha?.isMoveFailing);
   return {
     impact,
     fitness: scope
@@ -202,7 +211,7 @@ export async function surveyNode(
       : [],
     othersNodes: peers.heldNodes(inventory),
     program: context.host.terms.program,
-    foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
+    foreignMigrations: foreignMigrations(entries, inventory.runningMigrations.filter(mayEnd)).map(
       ({ vmid, user }) => `${vmid} (${user})`,
     ),
     bulkShutdown: inventory.bulkShutdown,

@@ -2,8 +2,10 @@ import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import type { Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { describeAwayGuests, guestsAwayByHa } from '../homes/away-guests.ts';
 import { absentGuests, homesOf, withHomes, withoutReturnedGuests } from '../homes/guest-homes.ts';
 import { describeStayingAway } from '../homes/unreturned-guests.ts';
 import { retryFailedGuests } from '../moves/failure-wait.ts';
@@ -121,9 +123,11 @@ function reportResult(
   const entry = cameBackLater
     ? inState(node, 'Done', context.clock.now())
     : { ...node, ...(awayGuests.length > 0 && { guestsLeft: awayGuests.length }) };
-  const result =
+  const ownResult =
     awayGuests.length > 0
       ? describeStayingAway(awayGuests, entry, cluster, retryPhrase(context.host.terms))
-      : (entry.message ?? 'Every guest is back on its node.');
+      : entry.message;
+  const haNotes = describeAwayGuests(guestsAwayByHa(node.name, cluster, homesOf(context.record.status)));
+  const result = present([ownResult, ...haNotes]).join(' ') || 'Every guest is back on its node.';
   return reportWork(context, { entry, result, requeueMs: IDLE_POLL_MS });
 }

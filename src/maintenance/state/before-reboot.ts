@@ -55,8 +55,8 @@ export interface PreRebootFacts {
   readonly obstacle: Wait | undefined;
   /** Set if powering the node off could stop other guests. Only a node that is kept empty reports that. */
   readonly powerOffWarning?: Wait | undefined;
-  /** Names the templates that stay on a node that is kept empty. */
-  readonly templatesNote?: string | undefined;
+  /** What the user has to know about a node that is kept empty, such as the templates that stay on it. */
+  readonly keptEmptyNotes?: readonly string[];
   /** Set if guests stay until the delay after failed migrations is over. */
   readonly nextAttempt?: Wait | undefined;
   /** Messages that are worth reporting but block nothing. */
@@ -99,9 +99,9 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   }
 }
 
-function whyKeptEmpty(node: string, { powerOffWarning, templatesNote }: PreRebootFacts): Wait {
+function whyKeptEmpty(node: string, { powerOffWarning, keptEmptyNotes = [] }: PreRebootFacts): Wait {
   const until = untilEvent('It stays empty until the maintenance is ended.');
-  const details = present([powerOffWarning?.cause, templatesNote]).join(' ');
+  const details = present([powerOffWarning?.cause, ...keptEmptyNotes]).join(' ');
   return { reason: 'Drained', cause: `No guest is left on ${node}.`, until, ...(details && { details }) };
 }
 

@@ -119,8 +119,10 @@ export async function readInventory(
     return { ...unreadNode(name, uptimeSeconds, detail), ...(byRequest && { byRequest }) };
   });
   await hostMemory.observeNodes(present);
-  // A node that HA empties for a shutdown may run VMs, but is not read.
-  const unread = present.filter(({ availability }) => availability === 'Maintenance').map(({ name }) => name);
+  // A node in maintenance may run VMs, but is read only for an admin's mode, and if its status could be read.
+  const unread = present
+    .filter(({ availability, byRequest }) => availability === 'Maintenance' || byRequest)
+    .map(({ name }) => name);
   const { guests: listed, unreadable } = readGuests(reads, checkedNodes, running);
   const measured = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
   const { nodes, guests } = withModeFacts({ nodes: checkedNodes, guests: measured }, reads);

@@ -107,7 +107,7 @@ describe("cslb drain of a node in HA's maintenance mode", () => {
     const failure = 'HA keeps failing to move 300 vm-300 to pve1.';
     const blocked = await lab.cslb('drain pve3');
     expect(blocked.code, blocked.stdout).to.equal(BLOCKED);
-    expect(blocked.text).to.include(failure).and.not.include('until this has passed');
+    expect(blocked.text, blocked.stdout).to.include(failure).and.not.include('until this has passed');
     for (const command of ['status', 'plan']) expect((await lab.cslb(command)).text).to.include(failure);
 
     lab.control.setDemand(100, { memory: 4 * 2 ** 30 });
