@@ -1,4 +1,3 @@
-import { MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
@@ -6,7 +5,6 @@ import type { TieKind } from '../../balancing/model/guest-examination.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { shortenMessage } from '../../lib/text/shortened-text.ts';
 import { adviseRemedy, askForConsent, type MaintenanceProgram } from './advice.ts';
 import { adviseOnHomes, type HomeWays } from './ha-advice.ts';
 
@@ -38,9 +36,6 @@ export interface LeavingGuest {
   readonly why: StayReason | undefined;
 }
 
-/** So many characters name the node and some of its guests. */
-const MIN_CAUSE_LENGTH = 80;
-
 /** Returns what keeps guests on the node, or undefined if all can leave. */
 export function stuckGuests(
   node: string,
@@ -70,7 +65,5 @@ export function stuckGuests(
   const reasons = blockedGuests.map(({ why }) => why);
   const consent = askForConsent(program, reasons, remedies.includes('IgnoreTies'));
   const advice = [...firstAdvice, ...ways, ...consent].join(' ');
-  // A condition is cut at its end, where the advice has its undo. The node's entry lists the guests too.
-  const causeLength = Math.max(MIN_CAUSE_LENGTH, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1);
-  return { reason, cause: shortenMessage(cause, causeLength), advice, stalled };
+  return { reason, cause, advice, stalled };
 }
