@@ -224,8 +224,8 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/look-at-guest.ts',
-    counts: { readRunningFinding: 2 },
-    reason: 'They narrow a type. A watched guest has neither `state` nor `detail`.',
+    counts: { readRunningFinding: 2, findingAfterStop: 1, wasStartBlocked: 1 },
+    reason: 'They narrow a type. A watched guest has no `state`, `detail` or `locked`.',
   },
   {
     file: 'src/migrations/watch/watch-guests.ts',
@@ -254,7 +254,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/watch-guests.ts',
-    counts: { readIsFailedStartOver: 1 },
+    counts: { readIsFailedStartOver: 1, storeLooks: 1 },
     reason: NARROWS,
   },
   {

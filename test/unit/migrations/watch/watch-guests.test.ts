@@ -76,6 +76,14 @@ const onSource = (state: string) => ({
   harmedGuests: [harmed({ type: 'lxc', node: 'pve1', detail: 'no bridge', retreat: 'Ended', state })],
 });
 
+describe('watchGuests during a repair', () => {
+  it('remembers since when a user has stopped a halted VM', async () => {
+    const answers = { reading: { status: 'stopped' }, causes: { pve2: 'Intended' } } as const;
+    const { sightings } = await round({ harmedGuests: [harmed({ state: 'Halted' })] }, { answers, last: {} });
+    expect(sightings.get(101)?.stoppedSince).to.equal(msAt(60));
+  });
+});
+
 describe('watchGuests after a failed migration', () => {
   it('remembers a doubt about the target only while that node does not respond', async () => {
     const record = { watchedGuests: [watched({ node: 'pve1' })] };

@@ -75,6 +75,7 @@ describe('why a guest is down', () => {
       { kind: 'Unexplained', hasMigrated: true },
     ],
     ['its migration failed', [task(9, 'vzmigrate', 'migration aborted')], { kind: 'Unexplained' }],
+    ['its migration still runs', [task(9, 'vzmigrate')], { kind: 'Unexplained' }],
     ['HA was only asked to move it', [task(9, 'hamigrate', 'OK')], { kind: 'Unexplained' }],
     [
       'it has migrated away, and was started after its return',
