@@ -145,7 +145,9 @@ describe('a policy that fills an empty node', () => {
     expect(await world.untilHarmed()).to.equal(true);
     expect(world.harmed()[0]).to.include({ state: 'Frozen' });
     await world.minutes(1, () => world.policyStalled() !== undefined);
-    expect(world.policyStalled()?.message).to.contain('If QEMU itself hangs, stop and start the VM');
+    expect(world.policyStalled()?.message).to.match(
+      /If the reset fails, run `qm stop \d+ && sleep 20 && qm start /,
+    );
     expect(world.migrations()).to.have.lengthOf(2);
   });
 
