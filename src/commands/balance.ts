@@ -160,7 +160,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const finished = namesSetUp
     ? withSetUpCluster(options, io, balanceNow, live)
     : withLiveCluster(options.connection, io, balanceNow, live);
-  return await finished.finally(sharedLock.release);
+  return await finished.finally(() => sharedLock.release());
 }
 
 /** Whether the run only stores a user's answer, and balances nothing. */

@@ -72,7 +72,7 @@ describe('the concurrency check', () => {
   }
 });
 
-describe('the concurrency check', () => {
+describe('the concurrency check with companions', () => {
   const pair = { source: 'pve1', target: 'pve2', companions: [{}] };
   const other = { source: 'pve3', target: 'pve4' };
   const cases: readonly (readonly [string, readonly MigratingGuest[], number, number, boolean])[] = [
