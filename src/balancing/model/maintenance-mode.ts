@@ -24,6 +24,11 @@ export function withNodesInMode(cluster: Cluster, { strategy, placement }: Balan
   return { ...cluster, nodes };
 }
 
+/** Returns the names of the nodes that guests may leave: the online ones, and those that a drain may empty in that mode. */
+export function possibleSources({ nodes }: Cluster): readonly string[] {
+  return nodes.flatMap(({ name, stats }) => (stats ? name : []));
+}
+
 /** Predicts the cluster once the admin has ended the mode of the node that a plan has drained. */
 export function afterMaintenanceMode(cluster: Cluster): Cluster {
   const nodes = cluster.nodes.map((node) =>

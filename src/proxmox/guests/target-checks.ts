@@ -38,8 +38,9 @@ export type TargetChecks = ReturnType<typeof createTargetChecks>;
 export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const responses = createResponseCache(reader, openAccount);
   const knownOutages = createKnownOutages();
-  /** The Proxmox VE version of each online node. */
-  let nodes: ReadonlyMap<string, string> = new Map();
+  let nodes: ReadonlySet<string> = new Set();
+  /** The Proxmox VE version of each node that guests may leave. */
+  let versions: ReadonlyMap<string, string | undefined> = new Map();
   let storages: TieContext['storages'] = new Map();
   let zoneStatuses: TieContext['zoneStatuses'] = new Map();
   let replicationTargets: ReadonlyMap<number, readonly string[]> = new Map();
@@ -54,7 +55,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     // Where guests have local disks, a departure needs the configurations of their neighbours.
     if (!guest.isRoutine && volumes.some(({ storage = '' }) => storages.get(storage)?.shared === false))
       responses.remember(...configRequest(guest, guest.type === 'qemu' ? 'Current' : 'Pending'), config, now);
-    const targets = [...nodes.keys()].filter((name) => name !== guest.node);
+    const targets = [...nodes].filter((name) => name !== guest.node);
     // The migration may rest on an older inventory, in which its target was online.
     if (guest.target !== undefined && !nodes.has(guest.target)) targets.push(guest.target);
     if (targets.length === 0) return { lacks: [] };
@@ -87,7 +88,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       const doubtful = new Set(doubtfulOf(found));
       return doubtful.size === 0 ? found : await find(context(SHORT_TTL_MS, doubtful));
     }
-    const cards = cardsOf(guest.type, config, nodes.get(guest.node) ?? '');
+    const cards = cardsOf(guest.type, config, versions.get(guest.node) ?? '');
     const readerFor = (maxAgeMs: number) => responses.reader({ now, maxAgeMs: () => maxAgeMs, signal });
     const [networks, snippets, backups, tooOld, replicaDoubts, storageFaults, mounts] = await Promise.all([
       confirmed(
@@ -132,7 +133,8 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
   return {
     /** Sets the cluster whose online nodes are checked from now on. */
     setCluster(cluster: Cluster): void {
-      nodes = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.pveVersion]));
+      nodes = new Set(onlineNodes(cluster).map(({ name }) => name));
+      versions = new Map(cluster.nodes.map(({ name, stats }) => [name, stats?.pveVersion]));
       storages = new Map(
         cluster.storages.map(({ name, shared, nodes }) => [name, { name, shared, nodes: new Set(nodes) }]),
       );

@@ -1,6 +1,7 @@
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
-import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { Commitments } from '../../balancing/model/commitments.ts';
+import { possibleSources } from '../../balancing/model/maintenance-mode.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { descending, partition } from '../../lib/collections.ts';
 import { isOperatorError } from '../../lib/errors.ts';
@@ -83,9 +84,9 @@ export function createDormancyCache() {
       reader: BoundReader,
       vmids?: readonly number[],
     ): Promise<Omit<Commitments, 'hostBytes'>> {
-      const online = new Set(onlineNodes(cluster).map(({ name }) => name));
+      const sources = new Set(possibleSources(cluster));
       const guests = cluster.guests.filter(
-        (guest) => (isStopped(guest) || guest.type === 'lxc') && !guest.template && online.has(guest.node),
+        (guest) => (isStopped(guest) || guest.type === 'lxc') && !guest.template && sources.has(guest.node),
       );
       update(guests, now);
       const wanted = vmids && new Set(vmids);

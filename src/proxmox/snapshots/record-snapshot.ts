@@ -1,4 +1,4 @@
-import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { possibleSources } from '../../balancing/model/maintenance-mode.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { aclEntries, mayHideGuests } from '../access/guest-visibility.ts';
@@ -57,12 +57,12 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
     },
   };
   const inventory = await readInventoryOnce(recorder, signal);
-  const online = onlineNodes(inventory.cluster).map(({ name }) => name);
-  const guests = inventory.cluster.guests.filter(({ node, template }) => !template && online.includes(node));
+  const sources = possibleSources(inventory.cluster);
+  const guests = inventory.cluster.guests.filter(({ node, template }) => !template && sources.includes(node));
   const { examine, examineLocked } = createExaminer(recorder, inventory.cluster, signal);
   await readGuests(guests, examine);
   // A departure needs the configurations of all guests on its node, including templates.
-  const neighbours = layoutOf(inventory.cluster).guests.filter(({ node }) => online.includes(node));
+  const neighbours = layoutOf(inventory.cluster).guests.filter(({ node }) => sources.includes(node));
   await readGuests(neighbours, async (guest) => {
     const path = guestPath(guest, 'config');
     await toReading(recorder.get(path, { current: 1 }, signal));

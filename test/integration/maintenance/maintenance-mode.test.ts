@@ -222,6 +222,13 @@ describe("the reports and the balancing of cslb beside a node in HA's maintenanc
     expect([code, lab.guestsOn('pve3')], stdout).to.deep.equal([0, []]);
   });
 
+  it("a snapshot has the configurations and the containers' histories of that node's guests", async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const paths = Object.keys(JSON.parse((await lab.cslb('snapshot')).stdout).responses).join(' ');
+    expect(paths).to.include('/nodes/pve3/qemu/301/migrate').and.include('/nodes/pve3/lxc/302/rrddata');
+  });
+
   it("drainNodes overfills HA's target only if overfill allows that", async () => {
     const own = [using(vm, 300, 'pve3', 14, HA), using(vm, 301, 'pve3', 8)];
     const lab = await openModeLab([using(vm, 100, 'pve1', 6), using(vm, 200, 'pve2', 24), ...own]);
