@@ -2,7 +2,7 @@ import { annotateCommand } from '../../api/annotate-command.ts';
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { abbreviateList, MAX_LISTED_ITEMS, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { causeOf, harmStateOf, hasFailedToStart } from './watch-state.ts';
 
@@ -268,24 +268,39 @@ export function describeRecovery({ vmid, name }: HarmedGuest): string {
 /** How many characters describe guests in full. With more, the last command would not fit into a condition. */
 const MAX_DESCRIBED_LENGTH = 560;
 
+/** Describes as many of the guests as fit, and at least the first. */
+function describeEach(guests: readonly HarmedGuest[]): string {
+  const texts = guests.map(describeHarmedGuest);
+  return texts
+    .filter((_, at) => at === 0 || texts.slice(0, at + 1).join(' ').length <= MAX_DESCRIBED_LENGTH)
+    .join(' ');
+}
+
+/** Describes the guests together if all have merely gone down on one node after their migrations. Undefined otherwise. */
+function describeAlike(guests: readonly HarmedGuest[]): string | undefined {
+  const node = guests[0]?.node;
+  const isAlike = (guest: HarmedGuest) =>
+    guest.state === 'Stopped' &&
+    guest.node === node &&
+    causeOf(guest) !== 'Reboot' &&
+    !(guest.locked || guest.lostTarget || guest.nodeWentDown || guest.retreat || hasFailedToStart(guest));
+  if (!guests.every(isAlike)) return undefined;
+  const command = guests.slice(0, MAX_LISTED_ITEMS).map(repairCommand).join(' && ');
+  return `They went down on ${node} after their migrations. ${POWER_OFF_DOUBT} Find and fix the cause, then run \`${command}\` on ${node}.`;
+}
+
 /**
  * Says why nothing starts, for harmed guests that are not accepted.
  *
  * @param acceptCommand The command that accepts them.
  */
 export function harmWait(guests: readonly HarmedGuest[], acceptCommand: string): Wait {
-  const texts = guests.map(describeHarmedGuest);
-  const fittingTexts = texts.filter(
-    (_, at) => at === 0 || texts.slice(0, at + 1).join(' ').length <= MAX_DESCRIBED_LENGTH,
-  );
-  const otherVmids = guests.slice(fittingTexts.length).map(({ vmid }) => vmid);
-  const cause = present([
-    ...fittingTexts,
-    otherVmids.length > 0 && `Also harmed: ${abbreviateList(otherVmids)}.`,
-    guests.every((guest) => harmStateOf(guest) === 'RunsElsewhere')
-      ? 'Until this is resolved, this maintenance waits.'
-      : 'Until this is resolved, the balancer starts no migration or node reboot.',
-  ]).join(' ');
+  const isOwnWait = guests.every((guest) => harmStateOf(guest) === 'RunsElsewhere');
+  const vmids = abbreviateList(guests.map(({ vmid }) => vmid));
+  const cause =
+    guests.length > 1
+      ? `${isOwnWait ? 'This maintenance waits' : 'All work has stopped'}, because guests ${vmids} were harmed. ${describeAlike(guests) ?? describeEach(guests)}`
+      : `${describeEach(guests)} Until this is resolved, ${isOwnWait ? 'this maintenance waits' : 'the balancer starts no migration or node reboot'}.`;
   const advice = `To go on anyway: \`${acceptCommand}\`.`;
   return { reason: 'GuestHarmed', cause, advice, stalled: true };
 }
