@@ -32,6 +32,11 @@ import { fullStorage, isLocal, isVolumeUsed, unsizedObstacles } from './volumes.
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;
 
+/** Returns when a node reaches that uptime. Uptimes are seconds old, and a whole minute keeps a message the same from one reading to the next. */
+export function targetUptimeAt(uptimeSeconds: number, now: number): number {
+  return Math.ceil((now + (TARGET_UPTIME_SECONDS - uptimeSeconds) * 1_000) / 60_000) * 60_000;
+}
+
 const GIGABYTE_PAGES = 'hugepages of 1 GiB';
 
 /**

@@ -2,8 +2,8 @@ import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.t
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { maintenanceModeCommand, REMEDIES } from '../../api/remedies.ts';
-import { type Explanation, untilEvent, type Wait, withOthers } from '../../api/wait.ts';
-import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { type Explanation, untilEvent, untilTime, type Wait, withOthers } from '../../api/wait.ts';
+import { TARGET_UPTIME_SECONDS, targetUptimeAt } from '../../balancing/constraints/target-block.ts';
 import {
   type Cluster,
   type ClusterNode,
@@ -42,6 +42,8 @@ import { assessFitness, nameGuests } from './fitness.ts';
 
 /** What is known about a node apart from its running guests. */
 export interface NodeSurvey extends GuestVisibility {
+  /** When the survey was made, on the operator's clock. */
+  readonly readTime: number;
   readonly impact: ShutdownImpact;
   readonly fitness: NodeFitness;
   /** The rebooted nodes that have lost a network, or may have. */
@@ -312,14 +314,15 @@ function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: N
  * Reports nodes that have just booted and may not be ready for load. The node to reboot needs a minimum
  * uptime too, because its reboot is later detected by a short uptime.
  */
-function recentlyBootedNodes({ node, cluster }: RebootPreconditions): Found {
+function recentlyBootedNodes({ node, cluster, readTime }: RebootPreconditions): Found {
   const justBooted = cluster.nodes
     .filter(({ name, availability }) => name === node || availability === 'Online')
     .filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
   if (justBooted.length === 0) return undefined;
+  const endTime = targetUptimeAt(Math.min(...justBooted.map(({ uptimeSeconds }) => uptimeSeconds)), readTime);
   return {
     cause: `Up for less than 5 minutes: ${abbreviateList(justBooted.map(({ name }) => name))}.`,
-    until: untilEvent('The maintenance waits until that time is over.'),
+    until: untilTime(endTime, (time) => `The maintenance waits until ${time}.`),
   };
 }
 

@@ -198,6 +198,7 @@ export async function surveyNode(
   const mayEnd = ({ vmid }: Pick<Guest, 'vmid'>) =>
     !inventory.cluster.guests.some((guest) => guest.vmid === vmid && guest.ha?.isMoveFailing);
   return {
+    readTime: context.clock.now(),
     impact,
     fitness: scope
       ? await proxmox.readFitness({ node, inventory, haOnReboot: impact.haOnReboot, scope }, signal)

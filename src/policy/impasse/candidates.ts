@@ -4,6 +4,7 @@ import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import {
   ownTargetBlock,
   TARGET_UPTIME_SECONDS,
+  targetUptimeAt,
   whyNotATarget,
 } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
@@ -59,8 +60,6 @@ export function listCandidates(
   ].map((group) => [group].flat().flatMap((each) => each ?? []));
 }
 
-const MINUTE_MS = 60_000;
-
 /** Uses the nodes that accept no guests for a time, for example because they have just booted. */
 function awaitTargets({ cluster, settings }: StuckPlan, now: number): CandidateRemedy | undefined {
   const unavailableNodes = onlineNodes(cluster).filter(
@@ -73,11 +72,9 @@ function awaitTargets({ cluster, settings }: StuckPlan, now: number): CandidateR
       const node = unavailableNodes.find(({ name }) => name === target);
       if (node === undefined) return undefined;
       const cause = `Guests could move from ${source} to ${target}, but ${target} ${whyNotATarget(node, settings)}.`;
-      const leftMs = (TARGET_UPTIME_SECONDS - node.uptimeSeconds) * 1_000;
-      if (leftMs <= 0)
+      if (node.uptimeSeconds >= TARGET_UPTIME_SECONDS)
         return { cause, remedy: `The first plan after that may use ${target} again.`, awaitedTarget: target };
-      // Uptimes are seconds old, and a whole minute keeps the message the same from one plan to the next.
-      const time = Math.ceil((now + leftMs) / MINUTE_MS) * MINUTE_MS;
+      const time = targetUptimeAt(node.uptimeSeconds, now);
       return { cause, remedy: `That wait ends by itself at ${formatTime(time)}.` };
     },
   };

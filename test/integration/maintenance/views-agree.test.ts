@@ -90,6 +90,24 @@ describe('the views of work that does not go on', function () {
     expect(rowOf(site)).to.include({ state: 'is getting its guests back', isActive: true });
   });
 
+  it('says until when a drain waits for a node that has just booted, and starts it by then', async () => {
+    const site = await openSite();
+    site.proxmox.control.setNodeOffline('pve2');
+    site.addMaintenance(DRAIN);
+    await site.pass(3);
+    expect(site.view().problems.map(({ title }) => title)).to.include('Maintenance soak is blocked');
+    site.proxmox.control.setNodeOnline('pve2');
+    const readyTime = site.clock.now() + 300_000;
+    await site.pass(2);
+    const { title, message = '' } = site.view().problems[0] ?? {};
+    const [, until = ''] = /waits until (\S+)\./.exec(message) ?? [];
+    expect(title).to.equal('Maintenance soak is waiting');
+    expect(Date.parse(until)).to.be.within(readyTime, readyTime + 75_000);
+    expect(rowOf(site).state).to.equal(`waits until ${until}`);
+    await site.until(() => site.migrations.length > 0);
+    expect(site.clock.now()).to.be.below(Date.parse(until) + 75_000);
+  });
+
   it('asks for no approval while the cluster has no quorum', async () => {
     const site = await openSite();
     const offers = async () => [

@@ -52,6 +52,7 @@ export function drainQuestion(
     impact: { quorum, ceph: NO_CEPH, haOnReboot, tasks: [], oldTasks: [] },
     fitness: FIT_NODE,
     degradedNodes: [],
+    readTime: 0,
     othersNodes: [],
     lock: undefined,
     foreignMigrations: [],
