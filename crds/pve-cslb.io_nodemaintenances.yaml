@@ -469,7 +469,9 @@ spec:
                   type: boolean
                   default: false
             status:
-              description: The observed state.
+              description: >-
+                How far the maintenance has come. Read `conditions` first, then `progress`, `nodes` and `preview`.
+                Fields that are described as the operator's bookkeeping may change in any version.
               type: object
               # Who judges objects by kstatus takes one without any status for one that is done.
               default: { observedGeneration: -1 }

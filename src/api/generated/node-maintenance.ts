@@ -202,7 +202,7 @@ export interface NodeMaintenanceSpec {
   readonly suspend: boolean;
 }
 /**
- * The observed state.
+ * How far the maintenance has come. Read `conditions` first, then `progress`, `nodes` and `preview`. Fields that are described as the operator's bookkeeping may change in any version.
  */
 export interface NodeMaintenanceStatus {
   /**
