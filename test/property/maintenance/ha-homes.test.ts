@@ -99,11 +99,13 @@ describe('a drain of a drawn lab whose HA guests have a home node', () => {
         const drain = await cslb('drain pve1');
         expect(drain.code, blocked.stdout + drain.stdout).to.equal(0);
         expect([...lab.cluster.guests.values()].filter(({ node }) => node === 'pve1')).to.deep.equal([]);
-        return [drain, await cslb('drain pve1 --end --return')] as const;
+        const end = await cslb('drain pve1 --end --return');
+        expect(end.text.includes('Every guest is back'), end.stdout).to.equal(lab.displaced().length === 0);
+        commandsIn(end.text).forEach(lab.paste);
+        if (end.text.includes('`cslb drain --end --return')) await cslb('drain --end --return');
+        return [drain, end] as const;
       });
 
-      expect(end.text.includes('Every guest is back'), end.stdout).to.equal(lab.displaced().length === 0);
-      commandsIn(end.text).forEach(lab.paste);
       for (let round = 0; round < 30; round += 1) await lab.pass(20_000);
       expect(lab.displaced(), end.stdout).to.deep.equal([]);
       expectUnharmed(lab, blocked.stdout + run.stdout + end.stdout);
