@@ -59,6 +59,7 @@ async function surveyOf(
     impact: { quorum, ceph, haOnReboot, tasks: [], oldTasks: [], ...job },
     fitness: await fitness(node, rebootsNodes(action) ? 'All' : 'Storages'),
     degradedNodes: [],
+    readTime: cluster.inventory.proxmoxTime,
     seesAllGuests,
     deniedPaths,
     wouldStart: rebootsNodes(action) ? await wouldStart(node) : [],
