@@ -32,6 +32,16 @@ export async function checkRetreat(context: LookContext, guest: ListedGuest): Pr
   return { retreat: isDue ? 'Due' : 'Blocked', refusal };
 }
 
+/** Reads only whether the credentials rule out a retreat. Undefined if they do not, or if that is unknown. */
+export async function checkStranding(
+  { proxmox, signal }: LookContext,
+  guest: ListedGuest,
+): Promise<RetreatCheck | undefined> {
+  const mayStart = await ifNodeResponds(proxmox.mayStartGuest(guest.vmid, signal));
+  const refusal = isHarmed(guest) ? guest.refusal : undefined;
+  return mayStart === false ? { retreat: 'Forbidden', refusal } : undefined;
+}
+
 /** Whether the source is online and has room. No margin stays free, because the container was there a moment ago. */
 function hasRoom(
   { vmid, source = '', startTime }: ListedGuest,

@@ -19,8 +19,16 @@ export type GuestFinding =
   | { readonly kind: 'Well'; readonly hasHeartbeat: boolean; readonly wasRestarted: boolean }
   /** The guest is deleted or has become a template, or a user has taken it or its node down. */
   | { readonly kind: 'Released' }
-  /** A start on the new node after `leftTime` is not the guest's arrival, so it follows a crash. */
-  | { readonly kind: 'Moved'; readonly node: string; readonly leftTime: number }
+  /**
+   * A start on the new node after `leftTime` is not the guest's arrival, so it follows a crash. `failedArrival` is set
+   * for a container that a user has taken off a target which did not start it.
+   */
+  | {
+      readonly kind: 'Moved';
+      readonly node: string;
+      readonly leftTime: number;
+      readonly failedArrival?: GuestHarm;
+    }
   /** Another task or HA is working on the guest, or it is still booting. `stoppedSince` is set if a user may be repairing it. */
   | { readonly kind: 'Busy'; readonly stoppedSince?: number }
   | { readonly kind: 'Unreadable' }

@@ -176,7 +176,7 @@ function describeHarmedGuest(guest: HarmedGuest): string {
 /** Says how long the target of a container that we may not move back stays closed. Undefined for any other guest. */
 function describeStranding({ retreat, target }: HarmedGuest): string | undefined {
   if (retreat !== 'Forbidden') return undefined;
-  return `${target} receives no guests until it is rebooted or retried, or until a day after you accept the harm.`;
+  return `${target} receives no guests until you reboot it, retry it or accept the harm, so repair it first.`;
 }
 
 /** Announces a guest that has just been listed. A wait may last longer than its target is closed, and so leaves that out. */

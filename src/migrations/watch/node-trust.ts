@@ -152,16 +152,17 @@ export function withoutProof(record: WatchRecord, node: string): WatchRecord {
 
 /** Lets the nodes that have harmed guests accept guests again. Each keeps its last incident, so that its next guest goes alone. */
 export function withRetriedNodes(record: WatchRecord): WatchRecord {
-  const { incidents = [] } = withoutStranding(record);
+  const openedRecord = withoutStranding(record);
+  const { incidents = [] } = openedRecord;
   const byNode = new Map(incidents.map(({ nodeWentDown: _, failedStart: __, ...rest }) => [rest.node, rest]));
-  return { ...record, harmedGuests: openHarm(record), incidents: [...byNode.values()] };
+  return { ...record, harmedGuests: openHarm(openedRecord), incidents: [...byNode.values()] };
 }
 
 /**
  * Returns the inventory in which a node that is known to harm guests receives none.
  *
- * @param retryPhrase Names the command that retries such a node. `cslb balance` has none, because its retry only ends
- * the part of a wait that outlasts the day.
+ * @param retryPhrase Names the command that retries such a node. `cslb balance` has none, because its retry only opens
+ * a node that has stranded a container.
  */
 export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retryPhrase?: string): Inventory {
   const now = inventory.proxmoxTime;
@@ -171,8 +172,8 @@ export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retr
     const span = unrepairedStartsOn(node, record, now).some(({ stranded }) => stranded)
       ? ''
       : ' for up to a day';
-    const isPastDay = noGuestsReasonOf(withoutStranding(record), node, now) === undefined;
-    const retry = retryPhrase ?? (isPastDay && '`cslb balance` once with --retry-nodes');
+    const isOnlyStranding = noGuestsReasonOf(withoutStranding(record), node, now) === undefined;
+    const retry = retryPhrase ?? (isOnlyStranding && '`cslb balance` once with --retry-nodes');
     const remedies = present([retry && `run ${retry}`, reason.remedy]).join(', or ');
     return `receives no guests${span}, because ${reason.cause}; to allow guests again once the cause is fixed, ${remedies}`;
   });

@@ -7,12 +7,13 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { sendOnce } from '../send-once.ts';
-import { checkRetreat } from './check-retreat.ts';
+import { checkRetreat, checkStranding } from './check-retreat.ts';
 import { createLookContext, type Look, type LookContext } from './guest-finding.ts';
 import {
   afterLook,
   isRetreatLate,
   type JudgedLook,
+  mayBeStranded,
   mayRestart,
   retreatStep,
   suspicionAfter,
@@ -149,10 +150,13 @@ async function storeLooks(
   const oldLists = context.lists();
   const changes: StatusUpdate<WatchRecord>[] = [];
   for (const { guest, look } of looks) {
-    const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
+    const sighting = sightingIn(sightings, guest);
+    const suspectSince = suspicionAfter(look, sighting?.suspectSince);
     const judgedLook = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
     const step = retreatStep(guest, judgedLook);
-    const retreatCheck = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
+    const strandingCheck = mayBeStranded(guest, look, !sighting) ? checkStranding : undefined;
+    const check = step === 'Check' ? checkRetreat : strandingCheck;
+    const retreatCheck = await check?.(lookContext, guest);
     const isStartDue = isHarmed(guest) ? step === 'Start' : mayRestart(guest, judgedLook);
     const isRestarted = isStartDue && (await requestRestart(context, guest, look));
     sightings.set(guest.vmid, {

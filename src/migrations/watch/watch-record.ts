@@ -146,14 +146,15 @@ export function withState({ locked: _, detail: __, ...guest }: HarmedGuest, harm
 
 /**
  * Accepts the harm that was listed until a time. Later harm stays open, because the user has not seen it. An
- * entry is kept only so that its node accepts no guests.
+ * entry is kept only so that its node accepts no guests. A node that has stranded a container opens at once.
  */
 export function withAcceptance(record: WatchRecord, cutoffTime: number, now: number): WatchRecord {
   // A time in the future would accept harm before it happens.
   if (cutoffTime > now + MAX_NODE_CLOCK_SKEW_MS) return record;
   const harmedGuests = (record.harmedGuests ?? []).flatMap((guest) => {
     if (harmStateOf(guest) === 'Accepted' || !isAcceptedBy(guest, cutoffTime)) return [guest];
-    return suspectedNode(guest) === undefined ? [] : [{ ...guest, acceptedTime: formatTime(now) }];
+    const closesNode = suspectedNode(guest) !== undefined && guest.retreat !== 'Forbidden';
+    return closesNode ? [{ ...guest, acceptedTime: formatTime(now) }] : [];
   });
   const possiblyHarmedGuests = (record.possiblyHarmedGuests ?? []).filter(
     (each) => !isAcceptedBy(each, cutoffTime),
@@ -168,13 +169,18 @@ export function vmidsToAccept(record: WatchRecord, cutoffTime: number): readonly
   return unique([...guests, ...incidents].map(({ vmid }) => vmid));
 }
 
-/** Lets the incidents of the containers that were stranded until a time expire like any other. */
+/**
+ * Opens the nodes that have stranded a container until a time. A container that is still down stays listed as harmed,
+ * but without its retreat, so that its later start on another node does not close the target again.
+ */
 export function withoutStranding(record: WatchRecord, cutoffTime = Number.POSITIVE_INFINITY): WatchRecord {
-  const incidents = record.incidents?.map((incident) => {
-    const { stranded: _, ...rest } = incident;
-    return hasStrandedBy(incident, cutoffTime) ? rest : incident;
+  const harmedGuests = (record.harmedGuests ?? []).flatMap((guest) => {
+    const { retreat, ...rest } = guest;
+    if (retreat !== 'Forbidden' || !isAcceptedBy(guest, cutoffTime)) return [guest];
+    return STOPS_ALL_WORK[harmStateOf(guest)] ? [rest] : [];
   });
-  return incidents ? { ...record, incidents } : record;
+  const incidents = (record.incidents ?? []).filter((incident) => !hasStrandedBy(incident, cutoffTime));
+  return { ...record, harmedGuests, incidents };
 }
 
 function hasStrandedBy({ stranded, time }: Incident, cutoffTime: number): boolean {

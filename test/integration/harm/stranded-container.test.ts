@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
+import type { StoredCluster } from '../../../src/resources/kinds.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
 import {
@@ -24,7 +25,7 @@ const GUESTS = [
   vm(301, 'pve3', 48, { demand: { cpu: 2, memory: '44Gi' }, ...ON_ZFS }),
 ];
 const SCENARIO = ordinaryCluster(GUESTS, {}, BALANCING_PRIVILEGES);
-const CLOSURE = 'pve2 receives no guests until it is rebooted or retried';
+const CLOSURE = 'pve2 receives no guests until you reboot it, retry it or accept the harm';
 
 describe('a policy whose token cannot bring back a container that pve2 does not start', () => {
   const open = badBootSites();
@@ -58,7 +59,18 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
     ['its reboot', (site: Site) => site.control.reboot('pve2')],
     ['a retry', (site: Site) => site.annotate({ [RETRY_NODES]: 'once' })],
     ['an acceptance', (site: Site) => site.accept()],
-  ] as const)
+  ] as const) {
+    for (const order of ['before', 'after'])
+      it(`uses pve2 again on the first day, after ${event} ${order} the container is moved back`, async () => {
+        const site = await strand();
+        if (order === 'after') await site.moveBack();
+        site.control.allowStarts('pve2');
+        reopen(site);
+        await site.pass(5);
+        if (order === 'before' && site.down().includes(site.vmid)) await site.moveBack();
+        await site.until(() => site.arrivals() > 1);
+      });
+
     it(`sends pve2 no further container after a day, until ${event}`, async () => {
       const site = await strand();
       expect(site.ready()).to.contain(`\`pct migrate ${site.vmid} pve1\``).and.contain(CLOSURE);
@@ -73,6 +85,48 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
       reopen(site);
       await site.until(() => site.arrivals() > 1);
     });
+  }
+
+  for (const state of ['running', 'stopped'])
+    it(`keeps pve2 closed if the watch first finds the container ${state} on its old node`, async () => {
+      const site = await open(GUESTS, { users: SCENARIO.users ?? [] });
+      site.control.failStarts('pve2');
+      site.operate(RESTART);
+      await site.until(() => site.migrations.length > 0);
+      const [{ vmid = 0 } = {}] = site.migrations;
+      site.operators.at(-1)?.kill();
+      await site.until(() => site.failedStarts(vmid) > 0);
+      await site.pass(1);
+      site.control.bulkMigrate('pve2', [vmid], 'pve1');
+      await site.pass(1);
+      if (state === 'running') site.control.actAsUser(vmid, 'start');
+      await site.pass(1);
+      site.restart();
+      await site.pass(2);
+      if (state === 'stopped') site.control.actAsUser(vmid, 'start');
+      await site.pass(6);
+      await site.passWithoutOperator(DAY_MINUTES);
+      await site.pass(15);
+      expect([site.migrations.map(({ target }) => target), site.down()]).to.deep.equal([
+        ['pve2', 'pve1'],
+        [],
+      ]);
+      expect(site.ready()).to.contain(`pve2 receives no guests, because container ${vmid} did not start`);
+    });
+
+  it('keeps pve2 closed after an upgrade from 0.1.0, which stored no mark', async () => {
+    const site = await strand();
+    await site.moveBack();
+    site.operators.at(-1)?.kill();
+    const [stored] = site.api.all<StoredCluster>('PveCluster') as [StoredCluster];
+    const harmedGuests = site.harmed().map((guest) => ({ ...guest, retreat: 'Ended' as const }));
+    const incidents = (stored.status?.incidents ?? []).map(({ stranded: _, ...incident }) => incident);
+    site.api.put({ ...stored, status: { ...stored.status, harmedGuests, incidents } });
+    site.restart();
+    await site.pass(6);
+    await site.passADay();
+    expect([site.arrivals(), site.down()]).to.deep.equal([1, []]);
+  });
 
   it('still says that pve2 stays closed if the owner comes hours later', async () => {
     const site = await strand();
@@ -111,39 +165,62 @@ describe('cslb balance with a token that cannot bring back a container that pve2
   let simulator: Simulator | undefined;
   afterEach(() => simulator?.stop());
 
-  for (const way of ['--retry-nodes', '--accept-harm'])
-    it(`sends pve2 no further container after a day, until a run with ${way}`, async () => {
-      const clock = createVirtualClock();
-      simulator = await startDirectSimulator({ scenario: SCENARIO, clock });
-      const { control, cluster } = simulator;
-      const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) => clock.advance(milliseconds));
-      const balance = (flags = '') => cslb(`balance --containers Restart ${flags}`.trim());
-      const guestsOnTarget = () => cluster.guests().filter(({ node }) => node === 'pve2');
-      await clock.advance(1_200_000);
-      control.failStarts('pve2');
-      const stalled = await balance();
-      expect(stalled.text).to.contain(CLOSURE);
-      const { vmid = 0 } = guestsOnTarget()[0] ?? {};
-      control.bulkMigrate('pve2', [vmid], 'pve1');
-      await clock.advance(60_000);
-      control.actAsUser(vmid, 'start');
-      await clock.advance(2 * 3_600_000);
-      await balance();
-      expect((await balance()).text)
-        .to.contain('pve2 receives no guests, because')
-        .and.not.contain('--retry-nodes');
-
-      await clock.advance((DAY_MINUTES + 15) * 60_000);
-      const { code, text } = await balance();
-      expect([code, guestsOnTarget()], text).to.deep.equal([0, []]);
-      expect(text).to.contain('run `cslb balance` once with --retry-nodes, or reboot the node');
-
-      control.allowStarts('pve2');
-      if (way === '--accept-harm') {
+  async function strand() {
+    const clock = createVirtualClock();
+    simulator = await startDirectSimulator({ scenario: SCENARIO, clock });
+    const { control, cluster } = simulator;
+    const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) => clock.advance(milliseconds));
+    const balance = (flags = '') => cslb(`balance --containers Restart ${flags}`.trim());
+    const guestsOnTarget = () => cluster.guests().filter(({ node }) => node === 'pve2');
+    await clock.advance(1_200_000);
+    control.failStarts('pve2');
+    const stalled = await balance();
+    expect(stalled.text).to.contain(CLOSURE);
+    const { vmid = 0 } = guestsOnTarget()[0] ?? {};
+    return {
+      clock,
+      balance,
+      guestsOnTarget,
+      async moveBack() {
+        control.bulkMigrate('pve2', [vmid], 'pve1');
+        await clock.advance(60_000);
+        control.actAsUser(vmid, 'start');
+        await clock.advance(2 * 3_600_000);
+        await balance();
+      },
+      async repairAndRunWith(way: string) {
+        control.allowStarts('pve2');
+        if (way === '--retry-nodes') return void (await balance(way));
         const [flags] = /--accept-harm [^`]+/.exec(stalled.text) ?? [];
         expect((await balance(flags)).text).to.contain('Accepted 1 harmed guest.');
+        await balance();
+      },
+    };
+  }
+
+  for (const way of ['--retry-nodes', '--accept-harm']) {
+    it(`sends pve2 no further container for days, until a run with ${way}`, async () => {
+      const site = await strand();
+      await site.moveBack();
+      for (const days of [0, 3]) {
+        await site.clock.advance(days * DAY_MINUTES * 60_000);
+        const { code, text } = await site.balance();
+        expect([code, site.guestsOnTarget()], text).to.deep.equal([0, []]);
+        expect(text)
+          .to.contain('pve2 receives no guests, because')
+          .and.contain('run `cslb balance` once with --retry-nodes, or reboot the node');
       }
-      await balance(way === '--retry-nodes' ? way : '');
-      expect(guestsOnTarget()).not.to.deep.equal([]);
+      await site.repairAndRunWith(way);
+      expect(site.guestsOnTarget()).not.to.deep.equal([]);
     });
+
+    for (const order of ['before', 'after'])
+      it(`uses pve2 again on the first day, after a run with ${way} ${order} the container is moved back`, async () => {
+        const site = await strand();
+        if (order === 'after') await site.moveBack();
+        await site.repairAndRunWith(way);
+        if (order === 'before') await site.moveBack();
+        expect(site.guestsOnTarget().map(({ status }) => status)).to.include('running');
+      });
+  }
 });

@@ -67,7 +67,13 @@ describe('locateGuest if the node no longer has the guest', () => {
     [
       'follows a new container whose start failed from now',
       FAILED_START,
-      movedAt(60),
+      { ...movedAt(60), failedArrival: { state: 'Restarted', detail: 'no bridge' } },
+      watched({ type: 'lxc' }),
+    ],
+    [
+      'notes that a new container whose start failed is still stopped on its next node',
+      { ...FAILED_START, ...onPve3({ status: 'stopped' }) },
+      { ...movedAt(60), failedArrival: { state: 'Stopped', detail: 'no bridge' } },
       watched({ type: 'lxc' }),
     ],
     [

@@ -354,6 +354,18 @@ describe('lookAtGuest for a guest that runs on its source', () => {
       { causes: { pve2: 'StartFailed' } },
       WELL,
     ],
+    [
+      'turns to a target at whose start of a container the migration has failed',
+      onSource({ type: 'lxc', restart: 'Allowed' }),
+      { causes: { pve2: 'StartFailed' } },
+      TO_TARGET,
+    ],
+    [
+      "ignores a target without a failed start after a container's failed migration",
+      onSource({ type: 'lxc', restart: 'Allowed' }),
+      {},
+      WELL,
+    ],
     ['ignores a target that a user has rebooted', onSource(), { ...RESET, hasShutdownTask: true }, WELL],
     [
       'ignores a later boot of the target of a proven guest',

@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { afterLook, type JudgedLook, retreatStep } from '../../../../src/migrations/watch/judge-look.ts';
+import {
+  afterLook,
+  type JudgedLook,
+  mayBeStranded,
+  retreatStep,
+} from '../../../../src/migrations/watch/judge-look.ts';
 import {
   unrepairedStarts,
   withHarmfulNodes,
@@ -12,6 +17,7 @@ import {
   vmidsToAccept,
   type WatchRecord,
   withAcceptance,
+  withoutStranding,
 } from '../../../../src/migrations/watch/watch-record.ts';
 import { suspectedNode } from '../../../../src/migrations/watch/watch-state.ts';
 import {
@@ -256,11 +262,65 @@ describe('a node that has stranded a container, because the token may not start 
     expect(vmidsToAccept(record, msAt(60))).to.deep.equal([101, 102]);
   });
 
-  it('is told to use --retry-nodes only once that opens the node', () => {
-    expect(reasonAt(3_600, RECORD)).to.match(/fixed, reboot the node \(which stops its guests\)$/);
-    expect(reasonAt(WEEK, RECORD)).to.match(
-      /fixed, run `cslb balance` once with --retry-nodes, or reboot the node/,
+  it('is told to use --retry-nodes, unlike a node that this option does not open', () => {
+    expect(reasonAt(3_600, { incidents: [FAILURE] })).to.match(
+      /fixed, reboot the node \(which stops its guests\)$/,
     );
+    for (const seconds of [3_600, WEEK])
+      expect(reasonAt(seconds, RECORD)).to.match(
+        /fixed, run `cslb balance` once with --retry-nodes, or reboot the node/,
+      );
+  });
+
+  const DOWN_GUEST = inStage('Forbidden', FAILED_START);
+  const MOVED_GUEST = inStage('Forbidden', { ...FAILED_START, state: 'Restarted', node: 'pve1' });
+
+  it('accepts guests at once after an acceptance, wherever the container is', () => {
+    for (const guest of [DOWN_GUEST, MOVED_GUEST]) {
+      const record = withAcceptance({ ...RECORD, harmedGuests: [guest] }, msAt(60), msAt(90));
+      expect([reasonAt(90, record), record.harmedGuests]).to.deep.equal([undefined, []]);
+    }
+  });
+
+  it('leaves only a container that is still down listed after a retry, and keeps the entries of other guests', () => {
+    const otherGuest = inStage('Due', { vmid: 102 });
+    const listedAfterRetry = (guest: typeof otherGuest) =>
+      withoutStranding({ ...RECORD, harmedGuests: [guest, otherGuest] }).harmedGuests;
+    expect(listedAfterRetry(DOWN_GUEST)).to.deep.equal([
+      harmed({ type: 'lxc', ...FAILED_START }),
+      otherGuest,
+    ]);
+    expect(listedAfterRetry(MOVED_GUEST)).to.deep.equal([otherGuest]);
+  });
+
+  const LEFT = { kind: 'Moved', node: 'pve1', leftTime: msAt(60) };
+  const lookWith = (finding: object) => ({ ...DOWN, finding }) as JudgedLook;
+  const TAKEN_BACK = lookWith({ ...LEFT, failedArrival: { ...FAILED_START, state: 'Restarted' } });
+
+  for (const [situation, guest, look, isFirstLook, isChecked] of [
+    ['a user has moved the container before its harm was listed', ARRIVED, TAKEN_BACK, false, true],
+    ['a user has moved a container that has started', ARRIVED, lookWith(LEFT), true, false],
+    [
+      'a user has moved a container whose migration has succeeded',
+      watched({ type: 'lxc' }),
+      TAKEN_BACK,
+      true,
+      false,
+    ],
+    ['a process first looks at an ended retreat', inStage('Ended'), DOWN, true, true],
+    ['a process looks at an ended retreat again', inStage('Ended'), DOWN, false, false],
+    ['the retreat goes on', backIn('Arrived'), DOWN, true, false],
+    ['the harm is accepted', inStage('Ended', { acceptedTime: timeAt(60) }), DOWN, true, false],
+  ] as const)
+    it(`is ${isChecked ? '' : 'not '}looked for if ${situation}`, () => {
+      expect(mayBeStranded(guest, look, isFirstLook)).to.equal(isChecked);
+    });
+
+  it('is marked if a user has moved the container before its harm was listed, unless the token may start it', () => {
+    const record = { watchedGuests: [ARRIVED] };
+    const look: JudgedLook = { ...TAKEN_BACK, retreatCheck: { retreat: 'Forbidden' } };
+    expect(afterLook(record, ARRIVED, look).incidents).to.deep.equal([STRANDED]);
+    expect(afterLook(record, ARRIVED, TAKEN_BACK).incidents).to.equal(undefined);
   });
 
   it('accepts guests after a boot, a retry, an acceptance, or a start of that container there', () => {
@@ -275,7 +335,8 @@ describe('a node that has stranded a container, because the token may not start 
 
   it('is not opened by the acceptance of earlier harm', () => {
     expect([59, 60].map((seconds) => vmidsToAccept(RECORD, msAt(seconds)))).to.deep.equal([[], [101]]);
-    expect(withAcceptance(RECORD, msAt(59), msAt(WEEK)).incidents).to.deep.equal([STRANDED]);
+    const record = { ...RECORD, harmedGuests: [MOVED_GUEST] };
+    expect(withAcceptance(record, msAt(59), msAt(WEEK))).to.deep.include(record);
   });
 
   it('raises no alert after a day while its last boot is unknown, because it may have been repaired', () => {

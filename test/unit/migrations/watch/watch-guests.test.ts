@@ -287,6 +287,19 @@ describe('watchGuests with a container that retreats', () => {
     expect(lists.harmedGuests?.[0]?.retreat).to.equal('Forbidden');
   });
 
+  for (const [mayStart, stage] of [
+    [false, 'Forbidden'],
+    [true, 'Ended'],
+  ] as const)
+    it(`stores an ended retreat as ${stage} if the token ${mayStart ? 'may' : 'may not'} start the container, and keeps its refusal`, async () => {
+      const record = { harmedGuests: [harmed({ type: 'lxc', retreat: 'Ended', refusal: 'too old' })] };
+      const { lists } = await round(record, {
+        answers: CONFIRMED.answers,
+        proxmox: { mayStartGuest: async () => mayStart },
+      });
+      expect(lists.harmedGuests?.[0]).to.include({ retreat: stage, refusal: 'too old' });
+    });
+
   for (const [title, seconds, proxmox, stage] of [
     ['Proxmox has taken the start', 300, {}, 'Starting'],
     ['Proxmox has refused the start', 300, refusal, 'Arrived'],
