@@ -285,8 +285,8 @@ function describeAlike(guests: readonly HarmedGuest[]): string | undefined {
     causeOf(guest) !== 'Reboot' &&
     !(guest.locked || guest.lostTarget || guest.nodeWentDown || guest.retreat || hasFailedToStart(guest));
   if (!guests.every(isAlike)) return undefined;
-  const command = guests.slice(0, MAX_LISTED_ITEMS).map(repairCommand).join(' && ');
-  return `They went down on ${node} after their migrations. ${POWER_OFF_DOUBT} Find and fix the cause, then run \`${command}\` on ${node}.`;
+  const repairs = guests.slice(0, MAX_LISTED_ITEMS).map((guest) => `\`${repairCommand(guest)}\` on ${node}`);
+  return `They went down on ${node} after their migrations. ${POWER_OFF_DOUBT} Find and fix the cause, then run ${repairs.join(', and ')}.`;
 }
 
 /**

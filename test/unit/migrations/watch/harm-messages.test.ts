@@ -32,7 +32,7 @@ describe('the message about several harmed guests', () => {
     expect(describeHarm([stopped(100), stopped(101)], 'ACCEPT')).to.equal(
       'All work has stopped, because guests 100, 101 were harmed. They went down on pve2 after their migrations. ' +
         'A guest that powers itself off looks the same. ' +
-        'Find and fix the cause, then run `qm start 100 && qm start 101` on pve2. To go on anyway: `ACCEPT`.',
+        'Find and fix the cause, then run `qm start 100` on pve2, and `qm start 101` on pve2. To go on anyway: `ACCEPT`.',
     );
   });
 
