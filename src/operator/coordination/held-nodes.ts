@@ -1,16 +1,18 @@
 import { keepsNodeEmpty } from '../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../api/node-states.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { hasGuests } from '../../maintenance/drain/node-facts.ts';
-import { type HeldNode, nodesHeldBy } from '../../maintenance/state/held-nodes.ts';
+import { type HeldNode, nodesHeldBy, nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { activeNode, entryOf } from '../../maintenance/state/node-entries.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { mayWork } from './cluster-locks.ts';
 
 /**
- * Returns the nodes that policies leave alone. A drain that was restored without its status has to begin again, so a due
- * drain holds its node already if that is empty, or if the drain is next. A node whose drain is blocked is still balanced.
+ * Returns the nodes that policies leave alone. A drain that was restored without its status has to begin again, so a
+ * waiting drain holds its node already if that is empty, even outside its windows, or if the drain is next. A node whose
+ * drain is blocked is still balanced.
  */
 export function nodesHeldFromPolicies(
   maintenances: readonly StoredMaintenance[],
@@ -18,11 +20,12 @@ export function nodesHeldFromPolicies(
   now: number,
 ): readonly HeldNode[] {
   const held = heldNodes(maintenances);
-  const due = dueDrains(maintenances, now).filter(
-    ({ name, reason = 'ClusterHeld' }) =>
-      isEmpty(name, inventory) || (reason === 'ClusterHeld' && held.length === 0),
+  const isClusterFree = held.length === 0 && nodesHeldByCommands(inventory).length === 0;
+  const awaited = waitingDrains(maintenances, now).filter(
+    ({ name, isDue, reason = 'ClusterHeld' }) =>
+      isEmpty(name, inventory) || (isDue && reason === 'ClusterHeld' && isClusterFree),
   );
-  return [...due, ...held];
+  return [...awaited, ...held];
 }
 
 /**
@@ -37,7 +40,8 @@ export function nodesHeldFromMaintenance(
 ): readonly HeldNode[] {
   const isAtWork = activeNode(own.status ?? {}) !== undefined || nodesHeldBy(own).length > 0;
   if (isAtWork || own.spec.nodes.every((name) => isEmpty(name, inventory))) return heldNodes(others);
-  return [...heldNodes(others), ...dueDrains(others, now).filter(({ name }) => isEmpty(name, inventory))];
+  const due = waitingDrains(others, now).filter(({ name, isDue }) => isDue && isEmpty(name, inventory));
+  return [...heldNodes(others), ...due];
 }
 
 function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
@@ -48,14 +52,15 @@ function heldBy(maintenance: StoredMaintenance, name: string): HeldNode {
   return { name, holder: `NodeMaintenance '${objectKey(maintenance)}'` };
 }
 
-/** Returns the nodes of the drains that may begin and have not begun, with the reason for which each waits, if any. */
-function dueDrains(maintenances: readonly StoredMaintenance[], now: number) {
+/** Returns the nodes of the drains that have not begun, with the reason for which each waits, if any. */
+function waitingDrains(maintenances: readonly StoredMaintenance[], now: number) {
   return maintenances
-    .filter((each) => keepsNodeEmpty(each.spec.action) && mayWork(each, now))
+    .filter((each) => keepsNodeEmpty(each.spec.action))
+    .filter((drain) => !isSuspended(drain) && drain.metadata.deletionTimestamp === undefined)
     .flatMap((drain) =>
       drain.spec.nodes.flatMap((name) => {
         const { state = 'Waiting', reason } = entryOf(drain.status ?? {}, name) ?? {};
-        return state === 'Waiting' ? [{ ...heldBy(drain, name), reason }] : [];
+        return state === 'Waiting' ? [{ ...heldBy(drain, name), reason, isDue: mayWork(drain, now) }] : [];
       }),
     );
 }

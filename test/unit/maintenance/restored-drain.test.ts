@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { holdPoolOf } from '../../../src/proxmox/inventory/hold-pools.ts';
 import { NODE_MAINTENANCES, PVE_CLUSTERS } from '../../../src/resources/kinds.ts';
 import {
   guestsOn,
@@ -12,6 +13,7 @@ const HOUR = 3_600_000;
 const MINUTE = 60_000;
 const BALANCING = { spec: { interval: '1m', tolerance: '20%', maxMigrations: 100 } };
 const DRAIN = { action: 'Drain', nodes: ['pve3'] };
+const CLOSED_WINDOW = { windows: [{ schedule: '0 0 29 2 *', duration: '5h' }] };
 
 const targetsOf = ({ proxmox }: PolicyWorld) => proxmox.requests.map(({ target }) => target);
 
@@ -31,15 +33,20 @@ async function afterLoss(isReached: (world: PolicyWorld) => boolean) {
 }
 
 describe('a drain that is restored without its status', () => {
-  it('keeps its node from a policy that is reconciled first', async () => {
-    const { world, newTargets } = await afterLoss(isComplete);
-    world.apply('lab', BALANCING);
-    world.maintain(DRAIN);
-    await world.run(5 * MINUTE);
+  for (const [situation, spec] of [
+    ['that is reconciled first', {}],
+    ["after the drain's window has closed", CLOSED_WINDOW],
+  ] as const) {
+    it(`keeps its node from a policy ${situation}`, async () => {
+      const { world, newTargets } = await afterLoss(isComplete);
+      world.apply('lab', BALANCING);
+      world.maintain({ ...DRAIN, ...spec });
+      await world.run(5 * MINUTE);
 
-    expect(newTargets()).to.not.be.empty;
-    expect(newTargets()).to.not.include('pve3');
-  });
+      expect(newTargets()).to.not.be.empty;
+      expect(newTargets()).to.not.include('pve3');
+    });
+  }
 
   it('keeps its half-drained node from a policy, also while it waits for its former lock', async () => {
     const { world, newTargets } = await afterLoss((each) => guestsOn(each, 'pve3').length === 1);
@@ -65,13 +72,14 @@ describe('a drain that is restored without its status', () => {
 });
 
 describe('a drain that has not begun', () => {
-  for (const [situation, spec] of [
-    ['is suspended', { suspend: true }],
-    ['waits for its window', { windows: [{ schedule: '0 0 29 2 *', duration: '5h' }] }],
-    ['has an invalid window', { windows: [{ schedule: '99 0 * * *', duration: '5h' }] }],
+  for (const [situation, spec, vmids] of [
+    ['is suspended', { suspend: true }, []],
+    ['waits for its window, and that node has guests', CLOSED_WINDOW, [900]],
+    ['has an invalid window', { windows: [{ schedule: '99 0 * * *', duration: '5h' }] }, [900]],
   ] as const) {
     it(`leaves its node to the policies while it ${situation}`, async () => {
       const world = createPolicyWorld();
+      for (const vmid of vmids) world.proxmox.addGuest(vmid, 'pve3');
       world.maintain({ ...DRAIN, ...spec });
       world.apply('lab', BALANCING);
       expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
@@ -95,6 +103,27 @@ describe('a drain that has not begun', () => {
     world.maintain(DRAIN);
     world.apply('lab', BALANCING);
     expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
+  });
+
+  it('leaves its node to the policies while it waits for the end of a `cslb drain`', async () => {
+    const world = createPolicyWorld();
+    const { readInventory } = world.proxmox;
+    world.proxmox.readInventory = async (...args) => ({
+      ...(await readInventory(...args)),
+      pools: [holdPoolOf('pve4')],
+    });
+    world.proxmox.addGuest(900, 'pve3');
+    world.maintain(DRAIN);
+    world.apply('lab', BALANCING);
+    expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
+    expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
+  });
+
+  it('holds up no other maintenance while it waits for its window, although its node is empty', async () => {
+    const world = createPolicyWorld();
+    world.maintain({ ...DRAIN, ...CLOSED_WINDOW }, 'later');
+    world.maintain({ action: 'Drain', nodes: ['pve1'] });
+    expect(await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining')).to.equal(true);
   });
 
   it('does not wait for another such drain, if both nodes are empty', async () => {
