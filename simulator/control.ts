@@ -22,7 +22,7 @@ import { addGuest, moveGuest, noteConfigWrite, removeGuest, setStatus } from './
 import { updateLoadAverage } from './world/load.ts';
 import type { Node, StartFault } from './world/node.ts';
 import { createService } from './world/service.ts';
-import type { Task } from './world/tasks/task.ts';
+import { type Task, TaskFailure } from './world/tasks/task.ts';
 
 /**
  * Lets tests change the simulated cluster directly, without the Proxmox API. Every change takes effect at the
@@ -324,6 +324,7 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
     runTask({
       node,
       durationMs,
+      error,
       ...task
     }: {
       readonly node: string;
@@ -331,9 +332,11 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       readonly id: string;
       readonly user: string;
       readonly durationMs: number;
+      /** Makes the task fail with this exit status. */
+      readonly error?: string | undefined;
     }): string {
       return cluster.tasks.start({ ...task, node: nodeOf(node) }, (started) =>
-        waitFor(cluster, started, durationMs),
+        waitFor(cluster, started, durationMs, error),
       ).upid;
     },
   };
@@ -370,7 +373,8 @@ function createApiControl({ cluster, accounts, tickets, faults }: ControlDepende
   };
 }
 
-function* waitFor(cluster: Cluster, task: Task, durationMs: number): Process {
+function* waitFor(cluster: Cluster, task: Task, durationMs: number, error: string | undefined): Process {
   task.log.push(`started ${task.type} ${task.id}`);
   yield delay(cluster.timeline, durationMs);
+  if (error !== undefined) throw new TaskFailure(error);
 }

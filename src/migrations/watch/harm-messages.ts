@@ -215,13 +215,18 @@ function describeRetreat(guest: HarmedGuest): string | undefined {
  * Says how to bring a guest up. A VM that is paused on its source has failed at the handover, which leaves a second
  * QEMU process on the target. No list shows it, and after a later migration it would pass for the VM.
  */
-function repairAdvice({ vmid, type, state, node, source, target }: HarmedGuest, command: string): string {
+function repairAdvice(guest: HarmedGuest, command: string): string {
+  const { vmid, type, state, locked, node, source, target } = guest;
   const repair = `\`${command}\` on ${node}`;
   if (state === 'Locked') return `Check the log of its last task, then run ${repair}.`;
-  if (type !== 'qemu' || state !== 'Paused' || node !== source)
-    return `Find and fix the cause, then run ${repair}.`;
-  const stop = `\`qm stop ${vmid} --skiplock --migratedfrom ${source}\` on ${target}`;
-  return `Find and fix the cause, end the VM's leftover process with ${stop}, and then run ${repair}. Any disks that were copied remain on ${target}.`;
+  if (type === 'qemu' && state === 'Paused' && node === source) {
+    const stop = `\`qm stop ${vmid} --skiplock --migratedfrom ${source}\` on ${target}`;
+    return `Find and fix the cause, end the VM's leftover process with ${stop}, and then run ${repair}. Any disks that were copied remain on ${target}.`;
+  }
+  // A `remote-migrate` can fail after its handover. Only the lock then keeps the original from running beside its copy.
+  if (locked && (state === 'Stopped' || state === 'Paused'))
+    return `If you have migrated it to another cluster, look there first: beside a running copy, it must stay off. Otherwise, find and fix the cause, then run ${repair}.`;
+  return `Find and fix the cause, then run ${repair}.`;
 }
 
 /** What balancing does after a possible harm. `Omitted` is for a message whose context says that already. */

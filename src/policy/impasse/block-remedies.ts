@@ -13,14 +13,15 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
     'Set `migration.localDisks: true`, or use shared storage. For replicated disks, `migration.replicatedDisks: true` is enough.',
   Template: 'A template causes no load, so leave it there.',
   NotRunning: 'Resume the guest.',
-  Locked: 'Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`.',
+  Locked:
+    'Wait until its task has ended. A guest that is stopped with the lock `migrate` may be the original of one on another cluster, and must then stay off. Otherwise, `qm unlock` or `pct unlock` removes a lock that a crashed task has left.',
   BusyWithTask: 'Wait until the task or backup is over.',
   CoolingDown: 'Wait, or shorten `stabilization.guestCooldown`.',
   Settling: 'Wait 25 seconds.',
   KubernetesNode:
     'Check `kubectl get nodes`: repair a Node that is not Ready, and uncordon one that is cordoned.',
   NodeUnavailable: 'Check the node.',
-  RefusedByProxmox: 'Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`.',
+  RefusedByProxmox: 'Wait until its task has ended.',
   NotExamined: "If that lasts, check the node and the token's privileges.",
   HaHeld: 'Check `ha-manager status`.',
   HaRebalancing: "Turn off `ha-auto-rebalance` in the datacenter's options, or leave the balancing to HA.",

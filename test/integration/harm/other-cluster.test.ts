@@ -8,10 +8,10 @@ import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve1'], migration: { containers: 'Restart' } };
 
-/** Does what `remote-migrate` does without `--delete`: its task succeeds, and the original stays stopped and locked. */
-async function moveToAnotherCluster(world: HarmWorld, vmid: number): Promise<void> {
+/** Does what `remote-migrate` does without `--delete`: the original stays stopped and locked, also after a late `error`. */
+async function moveToAnotherCluster(world: HarmWorld, vmid: number, error?: string): Promise<void> {
   const { node, type } = world.guest(vmid) ?? expect.fail();
-  const task = { node, id: String(vmid), user: 'root@pam', durationMs: 125_000 };
+  const task = { node, id: String(vmid), user: 'root@pam', durationMs: 125_000, error };
   world.control.runTask({ ...task, type: type === 'qemu' ? 'qmigrate' : 'vzmigrate' });
   world.control.lockGuest(vmid, 'migrate');
   await world.minutes(2);
@@ -38,6 +38,22 @@ describe('a guest that a user moves to another cluster during its watch', () => 
         expectNoAlarm(world);
         expect(world.status().history?.map(({ outcome }) => outcome)).to.deep.equal(['Succeeded']);
       });
+
+  it('is named as a possible original before the unlock, if that migration fails after its handover', async () => {
+    const world = await openDrain(outdatedCluster(guestsOn(vm, [1])), DRAIN);
+    await world.finish(10);
+    await moveToAnotherCluster(world, 100, 'migration problems');
+    await world.minutes(2);
+    expect(world.stalled()?.message).to.match(/^[^`]*another cluster[^`]*must stay off[^`]*`qm unlock 100/);
+  });
+
+  it('is not suspected if the guest is stopped without a lock or a migration', async () => {
+    const world = await openDrain(outdatedCluster(guestsOn(vm, [1])), DRAIN);
+    await world.finish(10);
+    world.control.harmGuest(100, 'crash');
+    await world.minutes(2);
+    expect(world.stalled()?.message).to.include('`qm start 100`').and.not.include('another cluster');
+  });
 
   it('is not harmed, and no longer listed, if it had powered itself off before', async () => {
     const world = await openPolicy();

@@ -43,6 +43,16 @@ describe('the explanation of why a guest stays', () => {
     });
   }
 
+  it('warns of an original on another cluster before it names an unlock', () => {
+    const { why } = explainGuest({ ...GUEST, reason: 'Locked', detail: 'locked (migrate)' }, []);
+    expect(why.split('unlock')[0]).to.include('another cluster');
+  });
+
+  it('names no unlock if Proxmox has refused a guest whose lock the cluster does not list yet', () => {
+    const guest = { ...GUEST, reason: 'RefusedByProxmox', detail: 'VM is locked (migrate)' };
+    expect(explainGuest(guest, []).why).to.include('Wait').and.not.include('unlock');
+  });
+
   it('links the page that ends a wait of days, and no page for a short wait', () => {
     const why = (reason: string) => explainGuest({ ...GUEST, reason }, []).why;
     expect(why('HardToMigrate')).to.match(/see https:\S+\/migrations\.md#downtime for the steps\.$/);

@@ -141,7 +141,7 @@ describe('kubectl cslb', () => {
       ['105', 'because Proxmox HA moves it along with guest 104'],
       [
         '110',
-        'Guest 110 cannot migrate at present (Locked): It is locked, for example by a backup or a snapshot. Wait, or remove',
+        'Guest 110 cannot migrate at present (Locked): It is locked, for example by a backup or a snapshot. Wait until its task',
       ],
       ['120', 'is left alone until 01:00 UTC (in 1h), because its last 2 migrations failed.'],
       ['121', 'from pve1 to pve2, ended 2h ago (Failed): No bridge vmbr7.'],
@@ -241,7 +241,7 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Wait, or remove a lock that a crashed task has left with `qm unlock` or `pct unlock`. Rules that apply to it: rule 'db'. Once it is free to move, it could go to pve3, if enough memory is free. The guest cannot go to pve2 because rule 'db' of the policy does not allow that node. pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
+          "db-500 (500) stays on pve1: locked (backup). Wait until its task has ended. A guest that is stopped with the lock `migrate` may be the original of one on another cluster, and must then stay off. Otherwise, `qm unlock` or `pct unlock` removes a lock that a crashed task has left. Rules that apply to it: rule 'db'. Once it is free to move, it could go to pve3, if enough memory is free. The guest cannot go to pve2 because rule 'db' of the policy does not allow that node. pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
       });
