@@ -63,6 +63,17 @@ describe('locateGuest if the node no longer has the guest', () => {
         node: 'pve3',
       },
     ],
+    [
+      "reports HA's error state of a guest that has failed to start on its next node too",
+      { ...FAILED_START, ...onPve3({ status: 'stopped', ha: haService({ state: 'error' }) }) },
+      {
+        kind: 'Suspect',
+        harm: { state: 'HaError', detail: 'no bridge' },
+        confirmMs: 0,
+        isHaManaged: true,
+        node: 'pve3',
+      },
+    ],
     ['follows a VM whose start failed from its arrival', FAILED_START, movedAt(0)],
     [
       'follows a new container whose start failed from now',
