@@ -415,6 +415,10 @@ export interface NodeMaintenanceStatus {
    */
   readonly harmCopy?: string;
   /**
+   * Operator's bookkeeping. The node that the maintenance has last found in HA's maintenance mode.
+   */
+  readonly nodeInHaMode?: string;
+  /**
    * Operator's bookkeeping. When nodes last needed a reboot again, after all had been done.
    */
   readonly roundTime?: string;

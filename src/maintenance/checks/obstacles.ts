@@ -4,12 +4,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { maintenanceModeCommand, REMEDIES } from '../../api/remedies.ts';
 import { type Explanation, untilEvent, untilTime, type Wait, withOthers } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS, targetUptimeAt } from '../../balancing/constraints/target-block.ts';
-import {
-  type Cluster,
-  type ClusterNode,
-  type Guest,
-  isInRequestedMaintenance,
-} from '../../balancing/model/cluster.ts';
+import { type Cluster, type Guest, isInRequestedMaintenance } from '../../balancing/model/cluster.ts';
 import { clearOnbootCommand } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { type GuestVisibility, howToSeeAllGuests } from '../../balancing/model/guest-visibility.ts';
@@ -36,7 +31,7 @@ import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import type { HeldNode } from '../state/held-nodes.ts';
-import { explainFailingMove } from '../state/maintenance-mode.ts';
+import { describeOrderOfEnds, explainFailingMove } from '../state/maintenance-mode.ts';
 import { asStalled, COST_OF_STOPPING } from '../state/stall.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 
@@ -238,9 +233,15 @@ function absentNodes(preconditions: RebootPreconditions): Found {
   if (absentNodes.length === 0) return false;
   const cause = describeUnavailable(absentNodes);
   // A node whose statistics are stale is up, and its detail says what to check.
-  return absentNodes.every(({ isStale }) => isStale)
-    ? { cause, until: UNTIL_IT_HAS_PASSED }
-    : { cause, advice: advise(preconditions.program, 'BringNodeBack') };
+  if (absentNodes.every(({ isStale }) => isStale)) return { cause, until: UNTIL_IT_HAS_PASSED };
+  const { node, cluster, program } = preconditions;
+  const advice = advise(program, 'BringNodeBack');
+  const nodeInMode = absentNodes.find(({ byRequest }) => byRequest);
+  if (!nodeInMode) return { cause, advice };
+  // An admin who has put this node into the mode too is waiting for us, so nobody is about to end the other node's mode.
+  const stalled = isInRequestedMaintenance(cluster.nodes.find(({ name }) => name === node));
+  const command = maintenanceModeCommand('disable', nodeInMode.name);
+  return { cause, advice: `${advice} To end the mode of ${nodeInMode.name}: ${command}.`, stalled };
 }
 
 function describeUnavailable(nodes: ReturnType<typeof unavailableNodes>): string {
@@ -276,21 +277,6 @@ export function describeStayingTemplates({ node, cluster, spec }: NodeInCluster)
   return `Templates stay on ${node}: ${abbreviateList(names)}. Migrate them yourself to clone them while it is off, or to keep their local disks if you reinstall it.`;
 }
 
-/** Says how to end HA's maintenance mode, which outlasts our maintenance. Undefined if the node is not in that mode. */
-export function describeMaintenanceMode(node: ClusterNode | undefined): string | undefined {
-  if (!node || !isInRequestedMaintenance(node)) return undefined;
-  return `No guest returns to ${node.name} while it is in HA's maintenance mode. To end that mode: ${maintenanceModeCommand('disable', node.name)}.`;
-}
-
-/** Says when to end HA's maintenance mode. A drain that outlasted the mode would move HA's returning guests away again. */
-export function describeOrderOfEnds({ node, cluster, spec }: NodeInCluster): string | undefined {
-  if (!isInRequestedMaintenance(cluster.nodes.find(({ name }) => name === node))) return undefined;
-  const order = rebootsNodes(spec.action)
-    ? 'End it after the reboot'
-    : 'First end the drain and ask for the return, and then end that mode';
-  return `No guest returns to ${node} while it is in HA's maintenance mode. ${order}: ${maintenanceModeCommand('disable', node)}.`;
-}
-
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
 function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: NodeInCluster) {
   return cluster.nodes
@@ -304,6 +290,7 @@ function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: N
       return {
         name: absent.name,
         detail: absent.detail,
+        byRequest: absent.byRequest,
         mayBeOff: isOff && isAllowed,
         isStale: absent.statsProblem === 'Stale',
       };

@@ -18,12 +18,7 @@ import { closedWindowWait, nextGap, untilNextWindow, windowState } from '../../p
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
 import { describeNetworkChanges, fitnessScope } from '../checks/fitness.ts';
-import {
-  assessObstacles,
-  describeOrderOfEnds,
-  describeStayingTemplates,
-  type NodeSurvey,
-} from '../checks/obstacles.ts';
+import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../checks/obstacles.ts';
 import { warnOfPowerOff } from '../checks/power-off.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
 import { absentGuests, homesOf } from '../homes/guest-homes.ts';
@@ -40,6 +35,7 @@ import {
 } from '../state/kubernetes-shutdown.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { describeOrderOfEnds } from '../state/maintenance-mode.ts';
 import { whyDefectIsUnknown, whyDefective } from '../state/node-defects.ts';
 import { isOffline } from '../state/offline-nodes.ts';
 import { hasWaitedLong } from '../state/waiting-pace.ts';

@@ -1,7 +1,9 @@
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import type { HaService } from '../../balancing/model/high-availability.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import type { GuestHome, Homes } from './guest-homes.ts';
+import { type GuestHome, homesOf } from './guest-homes.ts';
 
 /** The one wording for guests that are not on their home, in conditions, Events, previews and commands. */
 
@@ -68,14 +70,24 @@ export function returnCommand({ node, type, vmid, status }: Guest, home: string)
   return `pvesh create /nodes/${node}/${type}/${vmid}/migrate --target ${home}${status === 'stopped' ? '' : whileRunning}`;
 }
 
-/** Returns the guests that HA has taken from this node and not brought back, except those whose home we have recorded. */
-export function guestsAwayByHa(home: string, { guests }: Cluster, homes: Homes) {
+/**
+ * Returns the guests that HA has taken from this node and not brought back, except those whose home we have recorded.
+ * HA keeps the former node of a guest without failback for good, so that counts only if this maintenance has met the mode.
+ */
+export function guestsAwayByHa(home: string, { guests }: Cluster, status: NodeMaintenanceStatus) {
+  const homes = homesOf(status);
   return guests.flatMap((guest) => {
     const { vmid, name, node, ha } = guest;
-    if (node === home || homes.has(vmid) || (ha?.maintenanceNode !== home && ha?.target !== home)) return [];
-    const reason = ha.failback
-      ? 'HA has yet to move its guests back'
-      : 'HA returns no guest without failback';
-    return { vmid, name, node, home, reason, command: ha.failback ? undefined : returnCommand(guest, home) };
+    if (!ha || node === home || homes.has(vmid)) return [];
+    const hasLeftForMode = status.nodeInHaMode === home && ha.maintenanceNode === home;
+    if (!hasLeftForMode && ha.target !== home) return [];
+    const lastingReason = whyHaLeavesAway(ha);
+    const reason = lastingReason ?? 'HA has yet to move its guests back';
+    return { vmid, name, node, home, reason, command: lastingReason && returnCommand(guest, home) };
   });
+}
+
+function whyHaLeavesAway({ failback, state }: HaService): string | undefined {
+  if (!failback) return 'HA returns no guest without failback';
+  return state === 'stopped' ? 'HA returns no stopped guest' : undefined;
 }

@@ -30,9 +30,20 @@ export function withHomesInCluster(
   const homes = node ? withColocatedVms(homesOf(status), node.name, cluster) : homesOf(status);
   const awaitsLateReturns = !keepsHomes && isRoundOver(status) && guestsDueToReturn(maintenance).size > 0;
   return withGuestPlaces(
-    withHomes(status, awaitsLateReturns ? withoutReturnedGuests(homes, cluster) : homes),
+    withHomes(
+      withNodeInHaMode(status, cluster),
+      awaitsLateReturns ? withoutReturnedGuests(homes, cluster) : homes,
+    ),
     cluster,
   );
+}
+
+/** Notes that a node is in an admin's maintenance mode while it has or awaits its turn, because the return outlasts the mode. */
+function withNodeInHaMode(status: NodeMaintenanceStatus, { nodes }: Cluster): NodeMaintenanceStatus {
+  const entry = [activeNode(status), ...(status.nodes ?? [])].find(
+    (each) => each?.state !== 'Done' && nodes.some(({ name, byRequest }) => byRequest && name === each?.name),
+  );
+  return entry ? { ...status, nodeInHaMode: entry.name } : status;
 }
 
 /**

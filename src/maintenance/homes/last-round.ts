@@ -43,7 +43,7 @@ export function withoutLastRound(
     withoutPromises(homesOf(status)),
     (guest) => isTied(guest) || keptVmids.has(guest.vmid),
   );
-  const { interrupted: _, ...rest } = status;
+  const { interrupted: _, nodeInHaMode: __, ...rest } = status;
   return withHomes(isNewRound ? { ...rest, roundTime: formatTime(now) } : status, homes);
 }
 

@@ -68,7 +68,7 @@ export function finishReturn(
   const note =
     absent.length > 0 && summarizeAwayGuests(absent, cause === 'Reboot' ? 'LeftInTurn' : 'Staying');
   const stopNote = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
-  const haGuests = guestsAwayByHa(node.name, cluster, state.homes);
+  const haGuests = guestsAwayByHa(node.name, cluster, record.status);
   const haNote = cause === 'Reboot' && haGuests.length > 0 && summarizeAwayGuests(haGuests);
   const guests = (cause === 'Request' ? absent : haGuests).map(({ vmid, name, reason }) => ({
     vmid,
@@ -79,10 +79,7 @@ export function finishReturn(
     guests,
     notes: present([node.message, note, haNote, stopNote]),
   });
-  const result =
-    areAllHome && haGuests.length === 0
-      ? `All guests have returned to ${node.name}.`
-      : `${node.name} is done.`;
+  const result = areAllHome ? `All guests have returned to ${node.name}.` : `${node.name} is done.`;
   const event =
     absent.length === 0 ? result : `${node.name} is done, but ${summarizeAwayGuests(absent, 'Staying')}`;
   // A warning from the node's boot, such as an old kernel, belongs to the turn's last Event too.

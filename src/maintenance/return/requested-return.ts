@@ -127,7 +127,7 @@ function reportResult(
     awayGuests.length > 0
       ? describeStayingAway(awayGuests, entry, cluster, retryPhrase(context.host.terms))
       : entry.message;
-  const haNotes = describeAwayGuests(guestsAwayByHa(node.name, cluster, homesOf(context.record.status)));
+  const haNotes = describeAwayGuests(guestsAwayByHa(node.name, cluster, context.record.status));
   const result = present([ownResult, ...haNotes]).join(' ') || 'Every guest is back on its node.';
   return reportWork(context, { entry, result, requeueMs: IDLE_POLL_MS });
 }

@@ -1,6 +1,7 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { guestsAwayByHa } from '../homes/away-guests.ts';
 import {
   type AbsentGuest,
   absentGuests,
@@ -77,7 +78,8 @@ export function returnStateOf(
   const returning = filterHomes(dueHomes, mayMigrate);
   const absent = absentGuests(returning, cluster);
   const awaitsWindow = absentGuests(dueHomes, cluster).length > absent.length + movedGuests.length;
-  const areAllHome = absentGuests(homes, cluster).length === 0 && !hasForgottenAbsentGuest(record.status);
+  const awayGuests = [...absentGuests(homes, cluster), ...guestsAwayByHa(node.name, cluster, record.status)];
+  const areAllHome = awayGuests.length === 0 && !hasForgottenAbsentGuest(record.status);
   return {
     node,
     cause,

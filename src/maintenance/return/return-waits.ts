@@ -3,13 +3,13 @@ import { untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { describeMaintenanceMode } from '../checks/obstacles.ts';
 import { whyPaused } from '../drain/node-facts.ts';
 import { claimCluster, whyPoliciesPending } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
 import { absentGuests, homesOf } from '../homes/guest-homes.ts';
 import { advise } from '../state/advice.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
+import { describeMaintenanceMode } from '../state/maintenance-mode.ts';
 import { whyHarmed } from '../status/harm.ts';
 
 /** Decides when a return may begin or go on. `returnGuests` gives up at these obstacles, so they are awaited first. */

@@ -1,11 +1,18 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { maintenanceModeCommand } from '../../api/remedies.ts';
 import { describeObstacle } from '../../api/wait.ts';
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import {
+  type Cluster,
+  type ClusterNode,
+  type Guest,
+  isInRequestedMaintenance,
+} from '../../balancing/model/cluster.ts';
 import { isDrained } from '../../balancing/model/exclusions.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
-import { countOf, present } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { MaintenanceProgram } from './advice.ts';
 
@@ -14,6 +21,39 @@ import type { MaintenanceProgram } from './advice.ts';
 /** Whether the maintenance may empty a node in that mode. A standing reboot would take the node from under its admin. */
 export function namesNodeAlone({ nodes }: NodeMaintenanceSpec, node: string): boolean {
   return nodes.every((name) => name === node);
+}
+
+/** Says how to end HA's maintenance mode, which outlasts our maintenance. Undefined if the node is not in that mode. */
+export function describeMaintenanceMode(node: ClusterNode | undefined): string | undefined {
+  if (!node || !isInRequestedMaintenance(node)) return undefined;
+  return `No guest returns to ${node.name} while it is in HA's maintenance mode. To end that mode: ${maintenanceModeCommand('disable', node.name)}.`;
+}
+
+/** Says when to end HA's maintenance mode. A drain that outlasted the mode would move HA's returning guests away again. */
+export function describeOrderOfEnds({
+  node,
+  cluster,
+  spec,
+}: {
+  readonly node: string;
+  readonly cluster: Cluster;
+  readonly spec: NodeMaintenanceSpec;
+}): string | undefined {
+  if (!isInRequestedMaintenance(cluster.nodes.find(({ name }) => name === node))) return undefined;
+  const reboots = rebootsNodes(spec.action);
+  const order = reboots
+    ? 'End it after the reboot'
+    : 'First end the drain and ask for the return, and then end that mode';
+  // A reboot that has moved no guest itself ends without a return, whose result would name these guests.
+  const stayingAway = cluster.guests.filter(
+    (guest) => guest.node !== node && guest.ha?.maintenanceNode === node && !guest.ha.failback,
+  );
+  return present([
+    `No guest returns to ${node} while it is in HA's maintenance mode. ${order}: ${maintenanceModeCommand('disable', node)}.`,
+    reboots &&
+      stayingAway.length > 0 &&
+      `Without failback, ${abbreviateList(stayingAway.map(vmidAndName))} will stay away.`,
+  ]).join(' ');
 }
 
 /** Returns the command that stops an HA guest, as it stands in a message. */

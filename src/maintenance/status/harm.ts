@@ -71,14 +71,17 @@ export async function whyNotProven(
 /** Returns why a maintenance whose nodes are all done is not complete yet. */
 export async function whyNotFinished(context: HarmContext): Promise<Wait | undefined> {
   const { migrations, record } = context;
-  const { history = [] } = record.status;
+  const { history = [], nodeInHaMode } = record.status;
   const ownGuests = unprovenGuests(migrations.guestWatch.lists()).filter((each) =>
     isOwn(record.status, each),
   );
   const wait = await awaiting(context, ownGuests);
-  // A return forgets the homes of the guests that are back.
+  // A return forgets the homes of the guests that are back. The record lacks the guests that HA has moved for its maintenance mode.
   const areAllHome =
-    history.length > 0 && homesOf(record.status).size === 0 && !hasForgottenAbsentGuest(record.status);
+    history.length > 0 &&
+    nodeInHaMode === undefined &&
+    homesOf(record.status).size === 0 &&
+    !hasForgottenAbsentGuest(record.status);
   return wait?.reason === 'Maintaining' && areAllHome
     ? { ...wait, cause: `All guests are home. ${wait.cause}` }
     : wait;

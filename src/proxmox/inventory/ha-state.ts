@@ -73,6 +73,11 @@ export function readHa(
         services: services.flatMap(({ vmid, node }) => (node === undefined ? [] : [{ vmid, node }])),
       };
     },
+    /** Whether HA repeats a failed move of the guest. It gives up once an admin has asked it to stop the guest. */
+    repeatsMove(vmid: number): boolean {
+      const { state } = fieldsOf(configured.get(vmid));
+      return state !== 'stopped' && state !== 'disabled';
+    },
     /** Whether HA is moving guests off a node whose maintenance mode is requested, or has yet to decide about them. */
     isEmptying(name: string): boolean {
       const hasDecided = ownValue(manager.node_status, name) === 'maintenance';

@@ -18,7 +18,7 @@ export function withModeFacts(
       return { ...node, availability: 'Maintenance', detail, ...(isHaMoving && { isHaMoving }) };
     }),
     guests: guests.map((guest) =>
-      guest.ha?.target && keepsFailing(guest, reads)
+      guest.ha?.target && reads.ha.repeatsMove(guest.vmid) && keepsFailing(guest, reads)
         ? { ...guest, ha: { ...guest.ha, isMoveFailing: true } }
         : guest,
     ),

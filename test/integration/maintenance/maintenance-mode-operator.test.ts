@@ -83,6 +83,24 @@ describe("the operator and a node in HA's maintenance mode", function () {
         .and.not.include('Every guest');
     });
 
+  it('names an HA guest without failback after a reboot, but not after the next round', async () => {
+    const haGuest = using(vm, 300, 'pve3', 4, { ha: { state: 'started', failback: false } });
+    const site = await inMode([...NEIGHBOURS, haGuest, using(vm, 301, 'pve3', 2)]);
+    const message = () => site.maintenance().nodes?.[0]?.message ?? '';
+    site.control.installKernel('pve3', '7.1.0-1-pve');
+    await site.pass(3);
+    site.maintain({ ...REBOOT, onlyIf: 'KernelOutdated', nodes: ['pve3'] });
+    await site.until(() => site.condition('Stalled') !== undefined);
+    site.control.setMaintenance('pve3', false);
+    await site.complete();
+    expect(message()).to.include('300 vm-300 is on pve1');
+    site.control.installKernel('pve3', '7.2.0-1-pve');
+    await site.passWithoutOperator(1);
+    await site.until(() => site.condition('Complete')?.status === 'False');
+    await site.complete();
+    expect(message()).not.to.include('vm-300');
+  });
+
   it('empties the node for drainNodes', async () => {
     const site = await inMode();
     site.operate({

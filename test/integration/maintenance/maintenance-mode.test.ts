@@ -9,6 +9,7 @@ const GUESTS = [...NEIGHBOURS, ...OWN_GUESTS];
 const WITHOUT_FAILBACK = GUESTS.map((guest) =>
   guest.ha ? { ...guest, ha: { ...guest.ha, failback: false } } : guest,
 );
+const STOP = 'ha-manager set vm:300 --state stopped';
 const ALL_BACK = /Every guest .*?is back/;
 const COUNT = "pve3 is in HA's maintenance mode, and still runs 2 guests. To empty it: `cslb drain pve3";
 
@@ -80,6 +81,72 @@ describe("cslb drain of a node in HA's maintenance mode", () => {
     expect(text).to.include('300 vm-300 is on pve1, and was on pve3: HA returns no guest without failback.');
     expect(commandsIn(text)[0]).to.include('/nodes/pve1/qemu/300/migrate --target pve3');
     expect(text).not.to.match(ALL_BACK);
+  });
+
+  it('names an HA guest without failback that was the only guest, if the drain has ended before the mode', async () => {
+    const lab = await openModeLab(WITHOUT_FAILBACK.filter(({ vmid }) => vmid <= 300));
+    await lab.setMode(true);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      await cslb('drain pve3');
+      await cslb('drain pve3 --end');
+      lab.paste(END_MODE);
+      return await cslb('drain pve3 --end --return');
+    });
+    expect(text).to.include('300 vm-300 is on pve1, and was on pve3: HA returns no guest without failback.');
+  });
+
+  it('names an HA guest that was stopped while it was away, with a command that brings it back', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      await cslb('drain pve3');
+      await cslb('drain --end');
+      lab.paste(STOP);
+      await lab.passMinutes(2);
+      await lab.setMode(false, 1);
+      return await cslb('drain --end --return');
+    });
+    expect(text).to.include('300 vm-300 is on pve1, and was on pve3: HA returns no stopped guest.');
+    expect(commandsIn(text)).to.deep.equal(['pvesh create /nodes/pve1/qemu/300/migrate --target pve3']);
+  });
+
+  for (const commands of [['drain pve3', 'drain --end --return'], ['reboot pve3']])
+    it(`does not name a guest that an earlier mode has left away, after a later ${commands[0]}`, async () => {
+      const lab = await openModeLab(WITHOUT_FAILBACK);
+      await lab.setMode(true);
+      await lab.setMode(false);
+      let text = '';
+      await lab.withStateFile(async (cslb) => {
+        for (const command of commands) text += (await cslb(command)).text;
+      });
+      expect(lab.displaced()).to.deep.equal([300]);
+      expect(text).to.match(ALL_BACK).and.not.include('vm-300');
+    });
+
+  it('is blocked at once by a second node in the mode, and goes on after the printed command', async () => {
+    const lab = await openModeLab();
+    lab.control.setMaintenance('pve2', true);
+    await lab.setMode(true);
+    const startTime = lab.now();
+    const { code, text } = await lab.cslb('drain pve3');
+    expect([code, lab.now() - startTime < 60_000], text).to.deep.equal([BLOCKED, true]);
+    expect(text).not.to.include('until this has passed');
+    lab.paste(commandsIn(text).find((command) => command.endsWith('pve2')) ?? '');
+    await lab.passMinutes(1);
+    expect([(await lab.cslb('drain pve3')).code, lab.guestsOn('pve3')]).to.deep.equal([0, []]);
+  });
+
+  it('goes on at once after the printed stop of a guest that HA keeps failing to move', async () => {
+    const own = [using(vm, 300, 'pve3', 12, HA), using(vm, 301, 'pve3', 2)];
+    const lab = await openModeLab([using(vm, 100, 'pve1', 26), using(vm, 200, 'pve2', 2), ...own]);
+    await lab.setMode(true, 0);
+    const { code, stdout } = await lab.withStateFile(async (cslb) => {
+      const blocked = await cslb('drain pve3');
+      expect(commandsIn(blocked.text)).to.include(STOP);
+      lab.paste(STOP);
+      return await cslb('drain pve3 --retry');
+    });
+    expect([code, lab.guestsOn('pve3')], stdout).to.deep.equal([0, []]);
   });
 
   it('does not say that every guest is back while HA is still moving the only one', async () => {
@@ -157,6 +224,16 @@ describe("cslb reboot of a node in HA's maintenance mode", () => {
     });
     expect(lab.displaced()).to.deep.equal([300]);
     expect(text).to.include('300 vm-300 is on pve1, and was on pve3').and.not.match(ALL_BACK);
+    expect(text).not.to.include('All guests are home');
+  });
+
+  it('exits with 0 if HA has moved all guests, and names the guest that HA will not bring back', async () => {
+    const own = [using(vm, 301, 'pve3', 2, HA), ...WITHOUT_FAILBACK.filter(({ vmid }) => vmid === 300)];
+    const lab = await openModeLab([...NEIGHBOURS, ...own]);
+    await lab.setMode(true);
+    const { code, text } = await lab.cslb('reboot pve3');
+    expect([code, commandsIn(text).at(-1)], text).to.deep.equal([0, END_MODE]);
+    expect(text).to.include('Without failback, 300 vm-300 will stay away.').and.not.include('vm-301');
   });
 
   it('is blocked if it selects further nodes, and names the drain', async () => {
@@ -172,7 +249,7 @@ describe("cslb reboot of a node in HA's maintenance mode", () => {
     await lab.setMode(true);
     const { code, text } = await lab.cslb('reboot pve3 --shut-down-ha-guests');
     expect([code, lab.moves()]).to.deep.equal([BLOCKED, []]);
-    expect(commandsIn(text)).to.include('ha-manager set vm:300 --state stopped');
+    expect(commandsIn(text)).to.include(STOP);
   });
 });
 

@@ -71,13 +71,15 @@ export function paste({ cluster, control }: Pick<SocketlessCluster, 'cluster' | 
   const script = `ha-manager() { echo "$*"; }; pvesh() { echo "$*"; }; ${command}`;
   for (const call of execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trim().split('\n')) {
     const [, policy] = /^set \/cluster\/options --ha shutdown_policy=(\w+)$/.exec(call) ?? [];
-    const [, id, failback] = /^set (\w+:\d+) --failback ([01])$/.exec(call) ?? [];
+    const [, id, failback, state] =
+      /^set (\w+:\d+) (?:--failback ([01])|--state (stopped))$/.exec(call) ?? [];
     const [, name, nofailback] = /^groupset (\S+) --nofailback ([01])$/.exec(call) ?? [];
     const [, change, node] = /^crm-command node-maintenance (enable|disable) (\S+)$/.exec(call) ?? [];
     const service = [...cluster.guests.values()].find((guest) => serviceId(guest) === id)?.service;
     const group = cluster.ha.groups.find((each) => each.name === name);
     if (policy) control.setOptions({ ha: { shutdown_policy: policy } });
     else if (node) control.setMaintenance(node, change === 'enable');
+    else if (service && state) service.resource = { ...service.resource, state: 'stopped' };
     else if (service && cluster.ha.groupsMigrated)
       service.resource = { ...service.resource, failback: failback === '1' };
     else if (group) Object.assign(group, { nofailback: nofailback === '1' });

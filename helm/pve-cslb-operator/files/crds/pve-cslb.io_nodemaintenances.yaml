@@ -1353,6 +1353,11 @@ spec:
                     if the PveCluster is deleted and created again.
                   type: string
                   maxLength: 2048
+                nodeInHaMode:
+                  description: >-
+                    Operator's bookkeeping. The node that the maintenance has last found in HA's maintenance mode.
+                  type: string
+                  maxLength: 63
                 roundTime:
                   description: >-
                     Operator's bookkeeping. When nodes last needed a reboot again, after all had been done.

@@ -4,6 +4,7 @@ import { absentNode, haService } from '../../../support/balancing/cluster-model.
 import { type ReturnWorld, returnWorld } from '../../../support/maintenance/return-world.ts';
 import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
 
+const AFTER_MODE = { status: { nodeInHaMode: 'pve1' } };
 const STAYS = '101 vm-101 is on pve3, and was on pve1: HA returns no guest without failback.';
 
 function showMode(site: ReturnWorld, byRequest: boolean): void {
@@ -47,7 +48,7 @@ describe("a return to a node in HA's maintenance mode", () => {
 
 describe('a return beside a guest that HA has moved', () => {
   it('names that guest after a reboot if it has no failback, and does not call all guests back', async () => {
-    const site = returnWorld('Reboot');
+    const site = returnWorld('Reboot', AFTER_MODE);
     addHaGuest(site, { maintenanceNode: 'pve1', failback: false });
     await site.finishTurn();
     expect(site.entry()?.message).to.include(STAYS);
@@ -55,8 +56,15 @@ describe('a return beside a guest that HA has moved', () => {
     expect(site.events()).not.to.include('All guests have returned');
   });
 
-  it('names that guest once after a drain if it has no failback', async () => {
+  it('does not name that guest if the maintenance has not met the mode', async () => {
     const site = returnWorld('Return');
+    addHaGuest(site, { maintenanceNode: 'pve1', failback: false });
+    await site.complete();
+    expect(site.result()).to.equal('Every guest is back on its node.');
+  });
+
+  it('names that guest once after a drain if it has no failback', async () => {
+    const site = returnWorld('Return', AFTER_MODE);
     addHaGuest(site, { maintenanceNode: 'pve1', failback: false });
     await site.complete();
     expect(site.result()?.split(STAYS)).to.have.lengthOf(2);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { describeMaintenanceMode } from '../../../../src/maintenance/checks/obstacles.ts';
+import { describeMaintenanceMode } from '../../../../src/maintenance/state/maintenance-mode.ts';
 import { absentNode, node } from '../../../support/balancing/cluster-model.ts';
 
 describe("the advice to end HA's maintenance mode", () => {

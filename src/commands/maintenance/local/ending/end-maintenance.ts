@@ -2,7 +2,7 @@ import { isGateAhead } from '../../../../api/gates.ts';
 import { rebootsNodes, returnsAllGuests } from '../../../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../../../api/node-states.ts';
 import { describeWait } from '../../../../api/wait.ts';
-import type { Cluster } from '../../../../balancing/model/cluster.ts';
+import { type Cluster, isInRequestedMaintenance } from '../../../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../../../lib/collections.ts';
 import { usageError } from '../../../../lib/errors.ts';
@@ -10,7 +10,6 @@ import { ifNodeResponds } from '../../../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
-import { describeMaintenanceMode } from '../../../../maintenance/checks/obstacles.ts';
 import { describeAwayGuests, guestsAwayByHa } from '../../../../maintenance/homes/away-guests.ts';
 import { forgetDeletedGuests } from '../../../../maintenance/homes/deleted-guests.ts';
 import {
@@ -27,6 +26,7 @@ import { describeGuestsDown, describeGuestsDownByNode } from '../../../../mainte
 import { readGuestsLeftDown } from '../../../../maintenance/reboot/interrupted-guests.ts';
 import { explainLackOfRoom } from '../../../../maintenance/return/return-obstacle.ts';
 import { returnSettings } from '../../../../maintenance/return/return-settings.ts';
+import { describeMaintenanceMode } from '../../../../maintenance/state/maintenance-mode.ts';
 import { inState } from '../../../../maintenance/state/node-entries.ts';
 import { whyHarmed } from '../../../../maintenance/status/harm.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../../migrations/record/displaced.ts';
@@ -195,20 +195,19 @@ async function settleGuests(
   const away = describeAway(run, engine, cluster);
   const harm = describeUnwell(engine, cluster);
   // The record does not know the guests that HA has moved for its maintenance mode.
-  const haNotes = cluster.nodes
-    .filter(({ name }) => matchesAnyGlob(ended.spec.nodes, name))
-    .flatMap(
-      (node) =>
-        describeMaintenanceMode(node) ??
-        describeAwayGuests(guestsAwayByHa(node.name, cluster, homesOf(record.status))),
-    );
+  const ownNodes = cluster.nodes.filter(({ name }) => matchesAnyGlob(ended.spec.nodes, name));
+  const haNotes = ownNodes.flatMap(
+    (node) =>
+      describeMaintenanceMode(node) ?? describeAwayGuests(guestsAwayByHa(node.name, cluster, record.status)),
+  );
   say(...harm, ...haNotes);
-  if (away.length > 0) {
+  // The maintenance is also kept during that mode, so that the command can say afterwards whether HA's guests are back.
+  if (away.length > 0 || ownNodes.some(isInRequestedMaintenance)) {
     // An overdue migration may yet move a guest that is at home.
     if (!record.status.migrations?.length)
       await record.store(updateHomes((homes) => withoutReturnedGuests(homes, cluster)));
     say(...away);
-    return returns || harm.length > 0;
+    return (returns && away.length > 0) || harm.length > 0;
   }
   if (returns && haNotes.length === 0) say('Every guest is back on its node.');
   if (!record.status.migrations?.length && harm.length === 0) await state.storeEndedMaintenance(undefined);
