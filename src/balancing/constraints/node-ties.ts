@@ -26,6 +26,10 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex): Tie
   const { settings } = index;
   // `keepTies` sets `onlyTargets`. On any other target, not even a drain or a Pin rule may break a tie.
   const isOffLimits = guest.onlyTargets?.includes(target) === false;
+  if (isOffLimits && isOneWayTarget(guest, target, index.cluster)) {
+    const detail = `it could not return until ${guest.homeNode ?? guest.node} is updated`;
+    return blockOfTies([{ kind: 'OlderRelease', harm: 'Possible', detail, nodes: [target] }], settings);
+  }
   const ties = (isOffLimits ? tiesToAvoid : tiesAgainst)(guest, target, index).filter(
     ({ harm }) => harm !== 'Unread' || !areWaitsWaived(guest, settings),
   );
@@ -194,24 +198,25 @@ function holdsOnWayHome({ kind }: NodeTie): boolean {
 
 /**
  * Returns the ties for which a drain prefers another target. A tie that needs consent counts even if it is ignored,
- * because the user may have accepted it for the sake of another guest. So does a release from which the guest could not
- * return. That blocks no drain, because the last node of an update has no other targets.
+ * because the user may have accepted it for the sake of another guest.
  */
 function tiesToAvoid(guest: Guest, target: string, { cluster, settings }: TieScope): readonly NodeTie[] {
   const ignoredTies = settings.ignoredTies?.filter((kind) => !needsConsent(kind));
-  const ties = tiesAgainst(guest, target, { cluster, settings: { ignoredTies } });
-  const home = guest.homeNode ?? guest.node;
-  const isOneWay =
-    returnNeedsUpdate(home, target, cluster) ||
-    platformTies(guest, target, home, cluster).some(holdsOnWayHome);
-  if (!isOneWay) return ties;
-  const detail = `it could not return until ${home} is updated`;
-  return [...ties, { kind: 'OlderRelease', harm: 'Possible', detail, nodes: [target] }];
+  return tiesAgainst(guest, target, { cluster, settings: { ignoredTies } });
 }
 
 /** Counts the ties that are broken once the guest is on the target, including one that is broken already. */
 export function countBrokenTies(guest: Guest, target: string, scope: TieScope): number {
   return tiesToAvoid(guest, target, scope).length + Number((guest.homeNode ?? target) !== target);
+}
+
+/** Whether the guest could not return from the target until its own node is updated too. */
+export function isOneWayTarget(guest: Guest, target: string, cluster: TieScope['cluster']): boolean {
+  const home = guest.homeNode ?? guest.node;
+  return (
+    returnNeedsUpdate(home, target, cluster) ||
+    platformTies(guest, target, home, cluster).some(holdsOnWayHome)
+  );
 }
 
 /** Returns the guest's networks that reach only the guests on the same node. */

@@ -2,7 +2,7 @@ import { ascending, sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { guestBlock } from '../constraints/guest-block.ts';
 import { leavesForDrain, skippedGuest } from '../constraints/movable-guests.ts';
-import { countBrokenTies, mayBeTied, privateNetworksOf } from '../constraints/node-ties.ts';
+import { countBrokenTies, isOneWayTarget, mayBeTied, privateNetworksOf } from '../constraints/node-ties.ts';
 import { availableMemoryBytes, ownTargetBlock, targetBlock } from '../constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
@@ -30,6 +30,15 @@ interface Limit {
 interface Attempt {
   readonly limits: readonly Limit[];
   readonly plan: Plan;
+}
+
+type MakeAttempt = (limits: readonly Limit[], shouldStop: TimeCheck) => Attempt;
+
+/** What the search for a drain's limits needs. */
+interface LimitSearch {
+  readonly index: ClusterIndex;
+  readonly attempt: MakeAttempt;
+  readonly shouldStop: TimeCheck;
 }
 
 /** The share of the planning time for the first attempt, in which every guest has its best targets. */
@@ -63,24 +72,30 @@ export function keepTies({ cluster, settings, shouldStop }: StageInput, next: Ne
     return planWithoutSplits(withLimits(input, splitGroups.map(stayingLimit)), isTimeUp);
   };
   if (leavers.length === 0) return planWithoutSplits(cluster, shouldStop);
-  return planDrain(index, leavers, planWithoutSplits, shouldStop);
+  const attempt: MakeAttempt = (limits, isTimeUp) => ({
+    limits,
+    plan: planWithoutSplits(withLimits(cluster, limits), isTimeUp),
+  });
+  const hasOneWayTargets = leavers.some((guest) =>
+    index.nodes.some(({ name }) => isOneWayTarget(guest, name, cluster)),
+  );
+  const drainTime = hasOneWayTargets ? firstAttemptTime(shouldStop) : shouldStop;
+  const drainTry = planDrain(leavers, { index, attempt, shouldStop: drainTime });
+  const { plan, limits } = avoidOneWayTargets(drainTry, leavers, { index, attempt, shouldStop });
+  return withStayingGroups(plan, limits, index);
+}
+
+function firstAttemptTime(shouldStop: TimeCheck): TimeCheck {
+  return (fraction = 1) => shouldStop(fraction * FIRST_ATTEMPT_TIME_FRACTION);
 }
 
 /**
  * First plans with the best targets of every group and tied guest. If that strands a guest or overfills a node, it starts
  * over with all groups staying, finds a target for each group, and then limits the single guests as far as the drain allows.
  */
-function planDrain(
-  index: ClusterIndex,
-  leavers: readonly Guest[],
-  planFor: PlanFor,
-  shouldStop: TimeCheck,
-): Plan {
+function planDrain(leavers: readonly Guest[], search: LimitSearch): Attempt {
+  const { index, attempt, shouldStop } = search;
   const { cluster, settings } = index;
-  const attempt = (limits: readonly Limit[], isTimeUp = shouldStop): Attempt => ({
-    limits,
-    plan: planFor(withLimits(cluster, limits), isTimeUp),
-  });
   const mayLeave = (guest: Guest) => guestBlock(guest, index) === undefined;
   // In a reboot, a guest that cannot leave holds back no group. It goes down with its node, or keeps the drain from starting.
   const members = settings.placement.leavesStoppedGuests
@@ -101,48 +116,80 @@ function planDrain(
         ? [{ guests: [guest], nodes }]
         : [];
     });
-  const explain = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, index);
 
   const idealLimits = [
     ...groups.map(({ guests, targets }) => ({ guests, nodes: targets.slice(0, 1) })),
     ...limitsOfTier(0, []),
   ];
-  if (idealLimits.length === 0) return planFor(cluster, shouldStop);
-  const firstTry = attempt(idealLimits, (fraction = 1) => shouldStop(fraction * FIRST_ATTEMPT_TIME_FRACTION));
+  if (idealLimits.length === 0) return attempt([], shouldStop);
+  const firstTry = attempt(idealLimits, firstAttemptTime(shouldStop));
   const mustMove = cluster.guests.filter(
     (guest) =>
       leavesForDrain(guest, index) &&
       mayLeave(guest) &&
       !idealLimits.some(({ guests, nodes }) => nodes.length === 0 && guests.includes(guest)),
   );
-  if (!overfillsAnyNode(firstTry.plan) && movesAll(firstTry.plan, mustMove, settings))
-    return explain(firstTry);
+  if (!overfillsAnyNode(firstTry.plan) && movesAll(firstTry.plan, mustMove, settings)) return firstTry;
 
-  let bestTry = attempt(groups.map(({ guests }) => stayingLimit(guests)));
+  let bestTry = attempt(
+    groups.map(({ guests }) => stayingLimit(guests)),
+    shouldStop,
+  );
   for (const { guests, targets } of groups) {
     const otherLimits = bestTry.limits.filter((limit) => limit.guests !== guests);
     for (const target of targets) {
-      const trial = attempt([...otherLimits, { guests, nodes: [target] }]);
+      const trial = attempt([...otherLimits, { guests, nodes: [target] }], shouldStop);
       if (movesAll(trial.plan, guests, settings) && shortfall(trial.plan) < shortfall(bestTry.plan))
         bestTry = trial;
     }
   }
-  /** Adds the limits if the drain gets no worse with them. Otherwise, it tries each half of the list. */
-  const addLimits = (limits: readonly Limit[]): void => {
-    if (limits.length === 0 || shouldStop()) return;
-    const trial = attempt([...bestTry.limits, ...limits]);
-    const keepsGroups = trial.limits.every(
-      ({ guests, nodes }) => nodes.length === 0 || movesAll(trial.plan, guests, settings),
-    );
-    if (keepsGroups && shortfall(trial.plan) <= shortfall(bestTry.plan)) bestTry = trial;
-    else if (limits.length > 1) {
-      addLimits(limits.slice(0, limits.length >> 1));
-      addLimits(limits.slice(limits.length >> 1));
-    }
-  };
   for (let tier = 0; singles.some(({ tiers }) => tier < tiers.length); tier += 1)
-    addLimits(limitsOfTier(tier, bestTry.limits));
-  return explain(bestTry);
+    bestTry = addLimits(bestTry, limitsOfTier(tier, bestTry.limits), search);
+  return bestTry;
+}
+
+/**
+ * Keeps guests off the updated nodes from which they could not return, as far as that costs nothing. It breaks no further
+ * tie, takes no node's last CPU, and moves no other guest to make room, because that guest would be stranded instead.
+ */
+function avoidOneWayTargets(drainTry: Attempt, leavers: readonly Guest[], search: LimitSearch): Attempt {
+  const { index } = search;
+  const { plan } = drainTry;
+  const targets = targetsOf(plan.migrations);
+  const isOneWay = (guest: Guest, node: string) => isOneWayTarget(guest, node, index.cluster);
+  if (!leavers.some((guest) => isOneWay(guest, targets.get(guest.vmid) ?? guest.node))) return drainTry;
+  const limits = leavers.toSorted(ascending(requiredMemoryBytes)).flatMap((guest) => {
+    const allowedNodes =
+      drainTry.limits.findLast(({ guests }) => guests.includes(guest))?.nodes ??
+      possibleTargets(guest, index);
+    const nodes = allowedNodes.filter((node) => !isOneWay(guest, node));
+    return nodes.length > 0 && nodes.length < allowedNodes.length ? [{ guests: [guest], nodes }] : [];
+  });
+  const countBystanders = ({ migrations }: Plan) =>
+    migrations.filter(({ vmid }) => !leavers.some((guest) => guest.vmid === vmid)).length;
+  const costsMore = (trial: Plan) =>
+    countBystanders(trial) > countBystanders(plan) || (overloadsAnyNode(trial) && !overloadsAnyNode(plan));
+  return addLimits(drainTry, limits, search, costsMore);
+}
+
+/** Adds the limits if the drain gets no worse with them. Otherwise, it tries each half of the list. */
+function addLimits(
+  bestTry: Attempt,
+  limits: readonly Limit[],
+  search: LimitSearch,
+  costsMore?: (trial: Plan) => boolean,
+): Attempt {
+  const { index, attempt, shouldStop } = search;
+  if (limits.length === 0 || shouldStop()) return bestTry;
+  const trial = attempt([...bestTry.limits, ...limits], shouldStop);
+  const keepsGroups = trial.limits.every(
+    ({ guests, nodes }) => nodes.length === 0 || movesAll(trial.plan, guests, index.settings),
+  );
+  if (keepsGroups && shortfall(trial.plan) <= shortfall(bestTry.plan) && !costsMore?.(trial.plan))
+    return trial;
+  if (limits.length === 1) return bestTry;
+  const halves = [limits.slice(0, limits.length >> 1), limits.slice(limits.length >> 1)];
+  return halves.reduce((best, half) => addLimits(best, half, search, costsMore), bestTry);
 }
 
 /** Whether the guest could run on another node. A node that is not online cannot be checked, so it counts as suitable. */
@@ -183,6 +230,10 @@ function overfillsAnyNode({ problems }: Plan): boolean {
   return problems.some(({ kind }) => kind === 'Overfill');
 }
 
+function overloadsAnyNode({ problems }: Plan): boolean {
+  return problems.some(({ kind }) => kind === 'Overload');
+}
+
 /** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfills a node. Lower is better. */
 function shortfall(plan: Plan): number {
   return 2 * plan.unmet.after + Number(overfillsAnyNode(plan));
@@ -219,7 +270,7 @@ function nodeOfFirstLeavers(
   )?.node;
 }
 
-/** Returns the nodes that could take the whole group. Those that keep more ties, or are emptier, come first. */
+/** Returns the nodes that could take the whole group. Those that keep more ties, allow a return, or are emptier, come first. */
 function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly string[] {
   const [first, ...others] = group;
   const groupNode = nodeOfFirstLeavers(group, index);
@@ -230,21 +281,32 @@ function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly st
     .map((node) => ({
       name: node.name,
       broken: sumBy(group, (guest) => countBrokenTies(guest, node.name, index)),
+      oneWay: group.filter((guest) => isOneWayTarget(guest, node.name, index.cluster)).length,
       freeBytes: availableMemoryBytes(node, index),
     }))
     .sort(
       (one, other) =>
-        one.broken - other.broken || other.freeBytes - one.freeBytes || compareNames(one.name, other.name),
+        one.broken - other.broken ||
+        one.oneWay - other.oneWay ||
+        other.freeBytes - one.freeBytes ||
+        compareNames(one.name, other.name),
     )
     .slice(0, MAX_GROUP_TARGETS)
     .map(({ name }) => name);
 }
 
+function possibleTargets(guest: Guest, index: ClusterIndex): readonly string[] {
+  return onlineNodes(index).flatMap((node) =>
+    targetBlock(guest, node, index) === undefined ? node.name : [],
+  );
+}
+
 /** Returns ever larger sets of targets, by how many ties they break. The set of all targets is left out. */
 function targetTiers(guest: Guest, index: ClusterIndex): readonly (readonly string[])[] {
-  const targets = onlineNodes(index)
-    .filter((node) => targetBlock(guest, node, index) === undefined)
-    .map(({ name }) => ({ name, broken: countBrokenTies(guest, name, index) }));
+  const targets = possibleTargets(guest, index).map((name) => ({
+    name,
+    broken: countBrokenTies(guest, name, index),
+  }));
   const counts = [...new Set(targets.map(({ broken }) => broken))].sort((one, other) => one - other);
   return counts
     .slice(0, -1)

@@ -88,6 +88,41 @@ describe('cslb while a cluster is being updated', function () {
     expect(text).to.contain(`300 vm-300 ${WARNING}`);
   });
 
+  const using = (cpu: number, gibibytes: number) => ({ cpus: 16, demand: { cpu, memory: `${gibibytes}Gi` } });
+  for (const [cost, guests] of [
+    [
+      "strand one of that node's own guests",
+      [
+        vm(200, 'pve2', 40, using(0.1, 38)),
+        vm(201, 'pve2', 6, using(0.1, 5)),
+        vm(300, 'pve3', 16, using(0.1, 15)),
+      ],
+    ],
+    ['run out of CPU', [vm(200, 'pve2', 8, using(13, 7)), vm(300, 'pve3', 8, using(6, 7))]],
+  ] as const)
+    it(`uses the updated node if the other one would ${cost}`, async () => {
+      const { cslb } = await open({ ...withVersions('9.3'), guests });
+      const { code, text } = await cslb('drain pve3 --yes');
+      const places = guests.map(({ vmid }) => simulator?.cluster.nodeOf(vmid));
+      expect([code, places], text).to.deep.equal([
+        0,
+        guests.map(({ vmid, node }) => (vmid === 300 ? 'pve1' : node)),
+      ]);
+      expect(text).to.contain(`300 vm-300 ${WARNING}`);
+    });
+
+  it('prefers an updated node that backs the guest up to an older one that does not', async () => {
+    const backupJobs = ['pve1', 'pve3'].map((node) => ({ id: node, node, guests: [300], storage: 'usb' }));
+    const storages = [
+      ...(ordinaryCluster([]).storages ?? []),
+      { name: 'usb', type: 'dir' as const, content: 'backup', size: '4Ti' },
+    ];
+    const guests = [vm(100, 'pve1', 24), vm(300, 'pve3', 4)];
+    const { cslb, places } = await open({ ...withVersions('9.3'), guests, storages, backupJobs });
+    const { code, text } = await cslb('drain pve3 --yes --ignore-tie BackupJob');
+    expect([code, places()[0]], text).to.deep.equal([0, 'pve1']);
+  });
+
   it('reboots the last old node, and says that its guests cannot return before its update', async () => {
     const { cslb, places } = await open({ ...withVersions('9.3', '9.3'), ...BACKUP });
     const { code, text } = await cslb('reboot pve3 --yes --restart-containers');

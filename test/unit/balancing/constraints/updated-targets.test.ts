@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { countBrokenTies, tiesAgainst } from '../../../../src/balancing/constraints/node-ties.ts';
+import { isOneWayTarget, tiesAgainst } from '../../../../src/balancing/constraints/node-ties.ts';
 import { guest, node } from '../../../support/balancing/cluster-model.ts';
 
 describe("a target with another version than the guest's node", () => {
@@ -19,12 +19,12 @@ describe("a target with another version than the guest's node", () => {
   ] as const)
     it(`is ${isAvoided ? '' : 'not '}avoided, and needs no consent, from "${own}" to "${target}"`, () => {
       const [leaver, scope] = [guest(100, 'pve1'), scopeOf(own, target)];
-      expect(countBrokenTies(leaver, 'pve2', scope)).to.equal(Number(isAvoided));
+      expect(isOneWayTarget(leaver, 'pve2', scope.cluster)).to.equal(isAvoided);
       expect(tiesAgainst(leaver, 'pve2', scope)).to.deep.equal([]);
     });
 
   it("is not avoided if it is the guest's home", () => {
     const displaced = { ...guest(100, 'pve1'), homeNode: 'pve2' };
-    expect(countBrokenTies(displaced, 'pve2', scopeOf('9.2.4', '9.3.1'))).to.equal(0);
+    expect(isOneWayTarget(displaced, 'pve2', scopeOf('9.2.4', '9.3.1').cluster)).to.equal(false);
   });
 });
