@@ -234,22 +234,17 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/judge-look.ts',
-    counts: { retreatStep: 1, reportsRefusal: 1, afterFinding: 1 },
+    counts: { retreatStep: 1, mayBeStranded: 1, reportsRefusal: 1, afterFinding: 1, afterWatchedLook: 1 },
     reason: NARROWS,
   },
   {
     file: 'src/migrations/watch/check-retreat.ts',
-    counts: { checkRetreat: 1 },
+    counts: { checkRetreat: 1, checkStranding: 1 },
     reason: NARROWS,
   },
   {
     file: 'src/migrations/watch/node-trust.ts',
     counts: { withRepairedStart: 1, withStranding: 1 },
-    reason: 'A list that is undefined counts as absent.',
-  },
-  {
-    file: 'src/migrations/watch/watch-record.ts',
-    counts: { withoutStranding: 1 },
     reason: 'A list that is undefined counts as absent.',
   },
   {

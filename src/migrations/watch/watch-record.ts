@@ -153,8 +153,7 @@ export function withAcceptance(record: WatchRecord, cutoffTime: number, now: num
   if (cutoffTime > now + MAX_NODE_CLOCK_SKEW_MS) return record;
   const harmedGuests = (record.harmedGuests ?? []).flatMap((guest) => {
     if (harmStateOf(guest) === 'Accepted' || !isAcceptedBy(guest, cutoffTime)) return [guest];
-    const closesNode = suspectedNode(guest) !== undefined && guest.retreat !== 'Forbidden';
-    return closesNode ? [{ ...guest, acceptedTime: formatTime(now) }] : [];
+    return suspectedNode(guest) === undefined ? [] : [{ ...guest, acceptedTime: formatTime(now) }];
   });
   const possiblyHarmedGuests = (record.possiblyHarmedGuests ?? []).filter(
     (each) => !isAcceptedBy(each, cutoffTime),

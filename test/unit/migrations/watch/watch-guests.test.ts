@@ -300,6 +300,12 @@ describe('watchGuests with a container that retreats', () => {
       expect(lists.harmedGuests?.[0]).to.include({ retreat: stage, refusal: 'too old' });
     });
 
+  it("reads the token's privileges for an ended retreat only at the first look", async () => {
+    const record = { harmedGuests: [harmed({ type: 'lxc', retreat: 'Ended' })] };
+    const { lists } = await round(record, { ...CONFIRMED, proxmox: { mayStartGuest: async () => false } });
+    expect(lists.harmedGuests?.[0]?.retreat).to.equal('Ended');
+  });
+
   for (const [title, seconds, proxmox, stage] of [
     ['Proxmox has taken the start', 300, {}, 'Starting'],
     ['Proxmox has refused the start', 300, refusal, 'Arrived'],
