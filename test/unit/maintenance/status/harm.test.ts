@@ -76,6 +76,7 @@ describe('whyNotFinished', () => {
   for (const [situation, status, saysHome] of [
     ['every migrated guest has returned', { history }, true],
     ['a guest is still away', { history, homes: [{ node: 'pve1', guests: [101] }] }, false],
+    ['HA has moved guests for its maintenance mode', { history, nodeInHaMode: 'pve1' }, false],
     ['no guest has migrated', {}, false],
   ] as const)
     it(`${saysHome ? 'says' : 'does not say'} that all guests are home if ${situation}`, async () => {
