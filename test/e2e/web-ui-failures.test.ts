@@ -185,9 +185,8 @@ describe('the web UI in a real browser, when things go wrong,', () => {
   });
 
   it('reports the failure of each button', async () => {
-    const conditions = [condition('Ready', 'True', 'OutsideWindow')];
-    const maintenance = { ...drainingMaintenance(), status: { conditions } };
-    await open(awaitingApproval(101), maintenance);
+    const status = { conditions: [condition('Ready', 'True', 'OutsideWindow')] };
+    await open(awaitingApproval(101), { ...drainingMaintenance(), status });
     server.overload(/^PATCH/, 6, 'nothing');
     const fails = async (button: string, notice = button) => {
       await press(button);
