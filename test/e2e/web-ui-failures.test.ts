@@ -185,8 +185,9 @@ describe('the web UI in a real browser, when things go wrong,', () => {
   });
 
   it('reports the failure of each button', async () => {
-    const status = { conditions: [condition('Ready', 'True', 'OutsideWindow')] };
-    await open(awaitingApproval(101), { ...drainingMaintenance(), status });
+    const conditions = [condition('Ready', 'True', 'OutsideWindow')];
+    const maintenance = { ...drainingMaintenance(), status: { conditions } };
+    await open(awaitingApproval(101), maintenance);
     server.overload(/^PATCH/, 6, 'nothing');
     const fails = async (button: string, notice = button) => {
       await press(button);
@@ -199,10 +200,8 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await fails('Evaluate now', 'Evaluate policy lab');
     await fails('Suspend balancing', 'Suspend policy lab');
     await fails('Suspend maintenance kernel');
-    server.put(policyWith({}, { suspend: true }), {
-      ...maintenance,
-      spec: { ...maintenance.spec, suspend: true },
-    });
+    const suspendedMaintenance = { ...maintenance, spec: { ...maintenance.spec, suspend: true } };
+    server.put(policyWith({}, { suspend: true }), suspendedMaintenance);
     await fails('Resume balancing', 'Resume policy lab');
     await fails('Resume maintenance kernel');
     expect(server.changes).to.deep.equal([]);
