@@ -4,6 +4,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { GIB } from '../../../src/lib/bytes.ts';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 function guestsOn(node: number, count: number, demand: { cpu: number; memory: string }): GuestDocument[] {
   return Array.from({ length: count }, (_, at) => vm(100 * node + at, `pve${node}`, 4, { demand }));
@@ -53,7 +54,7 @@ describe('a full node that no guest can leave', () => {
       ['the only target', '3200Mi'],
       ['the whole policy', '500Mi'],
     ] as const) {
-      it(`does not hold up a node that fills up after its failures have paused ${paused}, under ${strategy}`, async () => {
+      it(`does not hold up a node that fills up after its failures have paused ${paused}, under ${strategy}${searchUnless((strategy === 'Cslb') === (paused === 'the only target'))}`, async () => {
         const site = await start(guestsOn(2, 8, { cpu: 0.1, memory }));
         site.operate({ strategy });
         await site.pass(340);

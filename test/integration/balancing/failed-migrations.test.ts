@@ -15,6 +15,7 @@ import {
 } from '../../support/closed-loop/failing-labs.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { HA, ordinaryCluster } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const CAUSE = 'cannot receive new filesystem stream: out of space';
 const RETRY =
@@ -223,7 +224,7 @@ describe('the operator, while migrations fail,', function () {
   for (const [seed, failuresIfRepeated] of DRAWN_LABS) {
     const { fault, spec, scenario, fails } = drawFailingLab(seed);
 
-    it(`fails less than ${failuresIfRepeated} times in a day of drawn lab ${seed}, whose fault is ${fault}`, async () => {
+    it(`fails less than ${failuresIfRepeated} times in a day of drawn lab ${seed}, whose fault is ${fault}${searchUnless(seed === 3)}`, async () => {
       const site = await openSite(scenario);
       await site.pass(10);
       const start = site.clock.now();

@@ -12,7 +12,7 @@ import {
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { taggedSeeds } from '../../support/properties/searches.ts';
 
-const KEPT_SEEDS = { extended: [1, 2, 3, 4, 5, 6, 7, 8, 9] };
+const KEPT_SEEDS = { extended: [1, 2, 3], search: [4, 5, 6, 7, 8, 9] };
 const SEEDS = Number(process.env.BAD_BOOT_SEEDS ?? 45);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);
@@ -126,7 +126,7 @@ describe('a policy in a drawn lab, in which one container fails to start once', 
   this.timeout(300_000);
   const open = badBootSites();
 
-  for (const [seed, tag] of taggedSeeds({ extended: [1, 2, 3] }, DRAWN_SEEDS.slice(0, 15))) {
+  for (const [seed, tag] of taggedSeeds({ extended: [1, 2], search: [3] }, DRAWN_SEEDS.slice(0, 15))) {
     const lab = drawLab(seed);
     const token = `${lab.mayStartGuests ? 'with' : 'without'} VM.PowerMgmt`;
     it(`relieves another node within an hour after every guest runs again, ${token} (seed ${seed})${tag}`, async () => {

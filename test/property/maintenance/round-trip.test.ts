@@ -8,7 +8,7 @@ import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { taggedSeeds } from '../../support/properties/searches.ts';
 
-const KEPT_SEEDS = { extended: [1, 2, 3, 4, 5, 6] };
+const KEPT_SEEDS = { extended: [1, 2, 3], search: [4, 5, 6] };
 const SEEDS = Number(process.env.ROUND_TRIP_SEEDS ?? 30);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);
@@ -125,7 +125,7 @@ describe('a rolling reboot of a drawn lab with a short daily window and the back
   const DAY_MINUTES = 24 * 60;
   const MAX_DAYS = 6;
 
-  for (const [seed, tier] of taggedSeeds({ extended: [1, 2, 3] }, DRAWN_SEEDS)) {
+  for (const [seed, tier] of taggedSeeds({ extended: [1], search: [2, 3] }, DRAWN_SEEDS)) {
     const { guests, windowMinutes, speed, job } = drawLab(seed);
 
     it(`keeps no tied guest away for longer than one turn, or from its backup: seed ${seed}${tier}`, async () => {

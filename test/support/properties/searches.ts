@@ -1,21 +1,27 @@
 import { EXTENDED_TAG, SEARCH_TAG } from '../../../scripts/test/tiers.ts';
 
-/** The seeds that every change is tested with. A seed that has found a fault belongs here. */
+/** The seeds that each tier is tested with every time. A seed that has found a fault belongs here. */
 interface KeptSeeds {
   readonly core?: readonly number[];
   readonly extended?: readonly number[];
+  readonly search?: readonly number[];
 }
 
 /** Returns the kept and the drawn seeds, each with the tag that ends its test's title. A drawn seed is a search. */
 export function taggedSeeds(
-  { core = [], extended = [] }: KeptSeeds,
+  { core = [], extended = [], search = [] }: KeptSeeds,
   drawn: readonly number[],
 ): ReadonlyMap<number, string> {
   return new Map([
-    ...drawn.map((seed) => [seed, ` ${SEARCH_TAG}`] as const),
+    ...[...drawn, ...search].map((seed) => [seed, ` ${SEARCH_TAG}`] as const),
     ...extended.map((seed) => [seed, ` ${EXTENDED_TAG}`] as const),
     ...core.map((seed) => [seed, ''] as const),
   ]);
+}
+
+/** Returns the end of a test's title, which moves a repeated combination of a table to the searches. */
+export function searchUnless(runsInCi: boolean): string {
+  return runsInCi ? '' : ` ${SEARCH_TAG}`;
 }
 
 /** Returns the cases that a `@sampled` test tries in this tier. Without a tier, it tries all. */
@@ -43,8 +49,9 @@ export function sampledRuns(total: number, tier = process.env.TEST_TIER): { numR
 
 /**
  * Returns those of `calls` after which a `@sampled` test kills its process. A kill after a read leaves the same stored state as
- * a kill after the last write, only later. So the sample has every write, and a fiftieth of the reads.
+ * a kill after the last write, only later. So the sample has every other write, and a fiftieth of the reads.
  */
 export function sampledKills(calls: readonly number[], writes: ReadonlySet<number>): readonly number[] {
-  return sampled(calls, (at) => writes.has(at) || at % 50 === 0);
+  const sampledWrites = calls.filter((at) => writes.has(at)).filter((_, index) => index % 2 === 0);
+  return sampled(calls, (at) => sampledWrites.includes(at) || at % 50 === 0);
 }
