@@ -101,7 +101,7 @@ const includePage = (assets: UiAssets): Plugin => ({
 /**
  * Packages that `@kubernetes/client-node` uses for logins and connections, which the program handles itself.
  */
-const UNUSED_PACKAGES = /^(hpagent|jsonpath-plus|openid-client|rfc4648|socks|socks-proxy-agent)$/;
+const UNUSED_PACKAGES = /^(hpagent|openid-client|rfc4648|socks|socks-proxy-agent)$/;
 
 /**
  * Replacements for two files of `@kubernetes/client-node` that export everything. They would make esbuild parse 25 MB of

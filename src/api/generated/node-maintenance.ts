@@ -1,12 +1,6 @@
 // Generated from crds/ by `npm run generate`. Do not edit.
 import type { Condition } from './condition.ts';
-import type {
-  CooldownEntry,
-  FailingTarget,
-  HistoryEntry,
-  MigrationEntry,
-  MigrationWindow
-} from './balance-policy.ts';
+import type { CooldownEntry, FailingTarget, HistoryEntry, MigrationEntry, MigrationWindow } from './balance-policy.ts';
 
 /**
  * A NodeMaintenance drains and reboots the nodes of a Proxmox VE cluster one at a time, or drains one node and keeps it empty until you ask for its guests to return.

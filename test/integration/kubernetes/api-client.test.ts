@@ -1,9 +1,11 @@
 // @extended: It is slow.
-import { getEventListeners } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { type ApiClient, createApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
@@ -282,6 +284,21 @@ describe('the API client', () => {
     await eventually(() => server.requests[0]?.isOver() === true);
     expect(await get(controller.signal).catch((error: unknown) => error)).to.include({ message: 'stopped' });
     expect(server.requests).to.have.length(1);
+  });
+
+  it('ends at once with the reason of the signal while the server does not answer the TLS handshake', async () => {
+    await server.goDown();
+    const silentServer = createServer().listen(Number(new URL(server.url).port), '127.0.0.1');
+    await once(silentServer, 'listening');
+    const controller = new AbortController();
+    const call = get(controller.signal).catch((error: unknown) => error);
+    const [socket] = await once(silentServer, 'connection');
+    controller.abort(new Error('stopped'));
+    const result = await Promise.race([call, setImmediate('The call still waits.')]);
+    socket.destroy();
+    await once(silentServer.close(), 'close');
+    await server.comeUp();
+    expect(result).to.have.property('message', 'stopped');
   });
 
   it('makes 200 calls over a few connections and leaves nothing behind', async () => {
