@@ -3,8 +3,7 @@ import type { Environment } from './environment.ts';
 
 /** How a shell command has ended. `problem` is a phrase such as `exited with code 100`. */
 export type ShellResult =
-  | { readonly kind: 'Succeeded' }
-  | { readonly kind: 'Failed'; readonly problem: string };
+  { readonly kind: 'Succeeded' } | { readonly kind: 'Failed'; readonly problem: string };
 
 /**
  * Starts a user's shell command. It stays in our process group, so that it can prompt on the terminal. Ctrl-C

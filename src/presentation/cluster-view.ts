@@ -201,13 +201,7 @@ export interface NodeView {
 }
 
 export type NodeState =
-  | 'Active'
-  | 'Overloaded'
-  | 'Draining'
-  | 'Excluded'
-  | 'Maintenance'
-  | 'Offline'
-  | 'Unknown';
+  'Active' | 'Overloaded' | 'Draining' | 'Excluded' | 'Maintenance' | 'Offline' | 'Unknown';
 
 export interface NodeLoadView {
   readonly now: number;

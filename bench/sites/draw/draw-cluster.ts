@@ -135,7 +135,7 @@ function drawSizes(site: DrawnSite, node: string, position: number): readonly Dr
     : 0;
   const totalGiB = allGiB - tinyCount * TINY_GUEST.usedGiB;
   const guests: DrawnGuest[] = [];
-  for (let leftGiB = totalGiB; leftGiB > 0.5; ) {
+  for (let leftGiB = totalGiB; leftGiB > 0.5;) {
     const hasLargestDisk = position === 0 && guests.length === 0;
     const isContainer = between(0, 1) < site.containerShare && !hasLargestDisk;
     const usedGiB = Math.min(leftGiB, pick(isContainer ? [2, 3, 4] : [3, 4, 4, 6]) * between(0.85, 0.98));

@@ -99,8 +99,7 @@ export type Work = PolicyWork | TimerWork | MaintenanceWork;
 
 /** The operator with one policy. An approver reads a plan, and approves its ID after `approvalMinutes`. */
 export type PolicyWork =
-  | { readonly kind: 'Automatic' }
-  | { readonly kind: 'Approve'; readonly approvalMinutes: number };
+  { readonly kind: 'Automatic' } | { readonly kind: 'Approve'; readonly approvalMinutes: number };
 
 /** `cslb balance --quiet`, which a timer or cron starts. */
 export interface TimerWork {

@@ -42,8 +42,7 @@ export interface Mobility {
  * - `InGeneral`: momentary blocks do not count, such as a lock, a cooldown or a lack of free memory.
  */
 export type Horizon =
-  | { readonly kind: 'Now'; readonly nodesThatMayBeOff: readonly string[] }
-  | { readonly kind: 'InGeneral' };
+  { readonly kind: 'Now'; readonly nodesThatMayBeOff: readonly string[] } | { readonly kind: 'InGeneral' };
 
 const FREE: Mobility = { nature: 'Free', reason: '' };
 

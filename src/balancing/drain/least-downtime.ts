@@ -85,7 +85,7 @@ function shortestPrefix(
   attempt: (prefix: readonly number[]) => Choice | undefined,
 ): Choice {
   let best = attempt(units) ?? { staying: units, packing: new Map() };
-  for (let [failing, working] = [-1, units.length]; working - failing > 1; ) {
+  for (let [failing, working] = [-1, units.length]; working - failing > 1;) {
     const middle = Math.floor((failing + working) / 2);
     const found = attempt(units.slice(0, middle));
     if (found) [best, working] = [found, middle];

@@ -142,12 +142,7 @@ export interface Exclusions extends RuleGuests, Omit<ScopedExclusions, keyof Rul
 }
 
 export type NodeRole =
-  | 'Source'
-  | 'Target'
-  | 'Neutral'
-  | 'Overloaded'
-  | 'Excluded'
-  | UnavailableNode['availability'];
+  'Source' | 'Target' | 'Neutral' | 'Overloaded' | 'Excluded' | UnavailableNode['availability'];
 
 /** A node's utilisation, from 0 to 1. A value is undefined if it is unknown. */
 export interface Utilization {

@@ -67,7 +67,7 @@ type RoundPlanner = (moves: readonly PlannedMigration[], settings: BalanceSettin
 
 /** Appends rounds to the first one, until a round is empty or may not join, the plan is full, or the time is up. */
 function joinRounds(firstRound: Plan, { settings, shouldStop }: StageInput, planRound: RoundPlanner): Plan {
-  for (let { migrations } = firstRound; ; ) {
+  for (let { migrations } = firstRound; ;) {
     const round = planRound(migrations, settingsAfter({ ...firstRound, migrations }, settings));
     // A plan is checked by the limits of one strategy, and counts towards the daily limit as a whole or not at all.
     const canJoin =

@@ -109,7 +109,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
   const { record, clock, signal } = run;
   const watching = watchContextOf(context, run);
   let idleSince: number | undefined;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     let delayMs: number;
     try {
       const { isHarmed } = await advanceRun(context, run, watching);

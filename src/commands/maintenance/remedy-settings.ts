@@ -13,11 +13,7 @@ export type RemedySettings = Pick<
 
 /** The remedies that are a setting of the maintenance itself. */
 export type SettingRemedy =
-  | MovePermission
-  | 'ShutDownGuests'
-  | 'ShutDownHaGuests'
-  | 'ShutDownToFit'
-  | 'LimitCopies';
+  MovePermission | 'ShutDownGuests' | 'ShutDownHaGuests' | 'ShutDownToFit' | 'LimitCopies';
 
 interface SettingTraits {
   /** The setting as it is written in a manifest. `named` are the VMIDs for `guestsThatMayShutDown`. */

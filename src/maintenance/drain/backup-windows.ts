@@ -33,7 +33,7 @@ export function withWindowOutlook(
   }: { readonly spec: NodeMaintenanceSpec; readonly time: number; readonly neededMs: number },
   dueAt: (time: number) => readonly DueBackup[],
 ): Wait {
-  for (let start = time; ; ) {
+  for (let start = time; ;) {
     const gap = nextGap(spec.windows, start);
     if (!gap || !dueAt(start).some(({ endTime }) => endTime + neededMs > gap.closes)) {
       const until = untilEvent(

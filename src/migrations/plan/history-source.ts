@@ -11,8 +11,7 @@ export interface MissingHistory {
 
 /** Where a command gets the history that the operator records. */
 export type HistorySource =
-  | MissingHistory
-  | { readonly kind: 'Proxmox'; read(inventory: Inventory): Promise<PastLoads> };
+  MissingHistory | { readonly kind: 'Proxmox'; read(inventory: Inventory): Promise<PastLoads> };
 
 /** Returns a source that reads at most once for each reading of the cluster, however many trial plans ask. */
 export function historyFrom(readLoads: (inventory: Inventory) => Promise<PastLoads>): HistorySource {

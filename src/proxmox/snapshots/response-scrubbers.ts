@@ -52,10 +52,7 @@ const tags = text((value, rename) =>
 );
 
 type Resource =
-  | GuestResource
-  | NodeResource
-  | Infer<typeof loadedNodeResource>
-  | Infer<typeof storageResource>;
+  GuestResource | NodeResource | Infer<typeof loadedNodeResource> | Infer<typeof storageResource>;
 
 const resource = record<Resource>({
   ...keep('type', 'status', 'hastate', 'lock', 'content', 'plugintype', 'network-type'),

@@ -111,7 +111,7 @@ async function* readLines(open: (signal: AbortSignal) => Promise<Response>): Asy
     if (response.status === 403) throw new ForbiddenError(await response.text());
     if (!response.ok || !response.body) throw new Error(`status ${response.status}`);
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let partial = ''; ; ) {
+    for (let partial = ''; ;) {
       const { done, value } = await withTimeout(reader.read());
       if (done) return;
       const lines = (partial + value).split('\n');

@@ -18,12 +18,7 @@ const PASSWORD = 'correct horse battery';
 
 /** What a command does. One that asks has started no migration before its question, and migrates after a yes. */
 type Outcome =
-  | 'asks'
-  | 'migrates'
-  | 'migrates on localhost'
-  | 'only shows the plan'
-  | 'refuses'
-  | 'exits with 3';
+  'asks' | 'migrates' | 'migrates on localhost' | 'only shows the plan' | 'refuses' | 'exits with 3';
 
 /** What the home directory holds: nothing, the files of `init`, or those files after an edit. */
 type SetUp = 'none' | 'new' | 'automatic' | 'dry_run' | 'without a policy';

@@ -78,7 +78,8 @@ describe('the last migration of a policy that is deleted', () => {
     site.maintain('repair', { action: 'Return', nodes: ['pve3'] });
     await site.pass(1);
 
-    const conditionOf = (type: 'Ready' | 'Complete') => findCondition(site.maintenance('repair').status?.conditions, type);
+    const conditionOf = (type: 'Ready' | 'Complete') =>
+      findCondition(site.maintenance('repair').status?.conditions, type);
     expect(conditionOf('Ready')?.message).to.include("BalancePolicy 'soak' was deleted");
     await site.until(() => conditionOf('Complete')?.status === 'True');
     expect(site.migrations.at(-1)).to.include({ vmid: 300, target: 'pve3' });

@@ -70,7 +70,7 @@ export function steadyCluster(seed: number, harshness: Harshness = drawHarshness
         Math.min(leftGib + (isFull ? 0 : gib), FULLEST * nodeGib - HOST_GIB) -
         hostGibOf(gib, LARGE_VM_USE * gib);
     }
-    for (let misses = 0; misses < 4; ) {
+    for (let misses = 0; misses < 4;) {
       const gib = pick(GUESTS[kind].sizes);
       const usedGib = gib * (kind === 'equal' ? equalUse : between(0.5, 0.95));
       const hostGib = hostGibOf(gib, usedGib);

@@ -13,15 +13,7 @@ import { publishing } from './published-schemas.ts';
 import { asStored } from './stored-value.ts';
 
 export type ApiCall =
-  | 'get'
-  | 'list'
-  | 'watch'
-  | 'applyStatus'
-  | 'create'
-  | 'update'
-  | 'patch'
-  | 'delete'
-  | 'evict';
+  'get' | 'list' | 'watch' | 'applyStatus' | 'create' | 'update' | 'patch' | 'delete' | 'evict';
 
 /** A call with its arguments. */
 export interface RecordedCall {

@@ -62,7 +62,7 @@ export function drawReboot(seed: number) {
   const nodeGibibytes = oneOf(14, 16, 17, 18);
   const guests = [1, 2, 3].flatMap((at) => {
     const drawn: GuestDocument[] = [];
-    for (let left = nodeGibibytes; left > 0; ) {
+    for (let left = nodeGibibytes; left > 0;) {
       const [vmid, size] = [100 * at + drawn.length, Math.min(left, oneOf(2, 3, 4, 6))];
       const isContainer = size <= 2 && oneOf(true, false);
       const traits = { uptime: '900h', ...oneOf<object>({}, {}, HA) };

@@ -83,7 +83,7 @@ export async function soakReboots(seed: number, rounds: number, stormHours = 3):
 
   for (let round = 1; round <= rounds; round += 1) {
     for (const { name } of cluster.nodes()) installKernel(name);
-    for (const end = clock.now() + stormHours * HOUR_MS; clock.now() < end; ) {
+    for (const end = clock.now() + stormHours * HOUR_MS; clock.now() < end;) {
       count(weather.next());
       if (random() < 0.2) installKernel(`pve${1 + Math.floor(random() * 5)}`);
       if (random() < 0.1) mend();

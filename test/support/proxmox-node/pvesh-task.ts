@@ -33,7 +33,7 @@ async function work(upid: string): Promise<void> {
     isKilled = true;
   });
   const call = await logIn(folder, node);
-  for (let shown = 0; ; ) {
+  for (let shown = 0; ;) {
     const log = (await call('GET', `${task}/log`, { start: String(shown), limit: '0' })).data as {
       t: string;
     }[];

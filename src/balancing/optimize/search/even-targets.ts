@@ -56,7 +56,7 @@ export function withEvenTargets(
     return true;
   }
 
-  for (let hasChanged = true; hasChanged; ) {
+  for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
     for (const unit of units) {
       if (deadlines.isStopped()) return migrations;

@@ -107,7 +107,7 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
   const { namespace, name } = first.metadata;
   const scope = { namespace, labelSelector: OPERATOR_SELECTOR };
   const deadline = io.clock.monotonic() + timeoutMs;
-  for (let deployment = first; ; ) {
+  for (let deployment = first; ;) {
     const pods = await orForbidden(client.list<PodObject>(PODS, scope, NEVER_ABORTED));
     const replicaSets = await orForbidden(client.list(REPLICA_SETS, scope, NEVER_ABORTED));
     const state = operatorState(deployment, {

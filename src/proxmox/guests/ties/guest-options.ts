@@ -17,14 +17,7 @@ import type { GuestConfig } from '../../responses/guest-responses.ts';
  * - any kind of `NodeTie`: a dependency that Proxmox does not check.
  */
 export type Dependency =
-  | 'None'
-  | 'Device'
-  | 'DeviceAccess'
-  | 'DeviceHook'
-  | 'Volume'
-  | 'Hardware'
-  | 'HaRule'
-  | NodeTie['kind'];
+  'None' | 'Device' | 'DeviceAccess' | 'DeviceHook' | 'Volume' | 'Hardware' | 'HaRule' | NodeTie['kind'];
 
 /** A dependency, the space-separated option names that cause it, and an optional filter on their values. */
 type Row = readonly [dependency: Dependency, names: string, applies?: (value: string) => boolean];

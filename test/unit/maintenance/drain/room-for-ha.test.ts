@@ -320,7 +320,7 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
 
   it('shuts down no container in 40 drawn clusters in which all guests have room', async () => {
     const { pick, between } = createDice(createRandom(1));
-    for (let found = 0; found < 40; ) {
+    for (let found = 0; found < 40;) {
       const sizes = Array.from({ length: pick([2, 3, 4, 5]) }, () => between(3, 18));
       const haSize = between(4, 14);
       const room = (between(1, 1.3) * sizes.reduce((sum, size) => sum + size, haSize)) / 2;
