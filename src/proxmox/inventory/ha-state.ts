@@ -97,9 +97,8 @@ export function readHa(
         return { ...notConfigured(undefined), fault };
       }
       if (entry.state === 'ignored') return undefined;
-      const { state: requested = 'started' } = entry;
       const maxRelocate = Number(entry.max_relocate ?? 1);
-      const wanted = REPORTED_STATE_NAMES[requested] ?? requested;
+      const wanted = reportedNameOf(entry.state);
       // If the manager reports no services at all, assume the requested state.
       const state = manager.service_status ? reported.get(vmid)?.state : wanted;
       const { maintenanceNode, target } = reported.get(vmid) ?? {};
@@ -115,6 +114,11 @@ export function readHa(
       };
     },
   };
+}
+
+/** Returns the name under which HA reports a requested state. */
+function reportedNameOf(requested = 'started'): string {
+  return REPORTED_STATE_NAMES[requested] ?? requested;
 }
 
 /** Describes a guest that has an HA state but no HA configuration. HA is about to stop managing it. */
