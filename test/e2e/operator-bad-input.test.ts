@@ -129,7 +129,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
     );
     expect(conditionOf(younger, 'Ready')?.message).to.match(
       new RegExp(
-        `is ignored, because the older PveCluster '${lab.namespace}/older' .* create the policies of '\\w+' again`,
+        `is ignored, because the cluster of the older PveCluster '${lab.namespace}/older' .* create the policies of '\\w+' again`,
       ),
     );
     await lab.policyWhen(

@@ -7,6 +7,7 @@ import { playSite } from '../../bench/sites/play/play-site.ts';
 import { formatResult } from '../../bench/sites/results/results-file.ts';
 import { sumBy } from '../../src/lib/collections.ts';
 import { runCommand } from '../support/processes/run-command.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 
 function benchSites(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
   return runCommand(process.execPath, ['bench/sites/main.ts', ...args], { ...process.env, ...env });
@@ -17,7 +18,7 @@ describe('npm run bench:sites', () => {
     ['the operator', 11],
     ['a command', 18],
   ] as const) {
-    it(`gives a site with ${runner} the same score and tasks in another process and time zone`, async () => {
+    it(`gives a site with ${runner} the same score and tasks in another process and time zone${searchUnless(runner === 'a command')}`, async () => {
       const { score, story } = await playSite(drawSite(seed));
       const { stdout } = await benchSites(['--story', String(seed)], { TZ: 'Asia/Kathmandu' });
       const tasksOf = (lines: readonly string[]) => lines.filter((line) => line.includes(' Task: '));

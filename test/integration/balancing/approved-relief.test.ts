@@ -6,6 +6,7 @@ import {
   MINUTE_MS,
 } from '../../support/closed-loop/balanced-cluster.ts';
 import { EXCHANGES, exchangeCluster } from '../../support/closed-loop/exchange-cluster.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 for (const strategy of ['Cslb', 'Optimize'])
   describe(`a plan of ${strategy} that awaits approval`, () => {
@@ -23,7 +24,7 @@ for (const strategy of ['Cslb', 'Optimize'])
 
     for (const [name, nodes] of Object.entries(EXCHANGES))
       for (const cpu of [9.5, 2])
-        it(`runs whole on ${name} nodes after a restart, while the busy guest dips to ${cpu} CPUs`, async () => {
+        it(`runs whole on ${name} nodes after a restart, while the busy guest dips to ${cpu} CPUs${searchUnless(strategy === 'Cslb' || cpu === 2)}`, async () => {
           const { world, plan, approve, control } = await waiting(nodes);
           control.setDemand(100, { cpu });
           await Promise.all([world.operator.restart('ByKill', MINUTE_MS), world.pass(6 * MINUTE_MS)]);

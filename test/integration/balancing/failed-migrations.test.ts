@@ -167,7 +167,7 @@ describe('the operator, while migrations fail,', function () {
     ['a full node, after a day', 5, 24],
     ['an uneven cluster, just after the restart', 4, 0.5],
   ] as const) {
-    it(`moves a repaired container of ${title}, at once upon a retry, but not upon a request`, async () => {
+    it(`moves a repaired container of ${title}, at once upon a retry, but not upon a request${searchUnless(hours < 1)}`, async () => {
       let isRepaired = false;
       const site = await operate([...loneContainer(others), ...TWO_TARGETS], () => !isRepaired);
       await site.pass(60 * hours);

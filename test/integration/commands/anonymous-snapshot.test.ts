@@ -12,6 +12,7 @@ import { cslbVectors, policyOf } from '../../support/balancing/cslb-vectors.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { clusterResponses } from '../../support/proxmox-api/proxmox-fixture.ts';
 import { everythingScenario } from '../../support/simulator/everything.ts';
 import { pveRequest } from '../../support/simulator/pve-request.ts';
@@ -57,8 +58,10 @@ describe('cslb snapshot --anonymise', () => {
     return named.report.migrations.length;
   }
 
-  for (const file of readdirSync(FIELD).filter((name) => name.endsWith('.yaml'))) {
-    it(`leaves the plan of ${file.replace('.yaml', '')} the same`, async () => {
+  for (const [index, file] of readdirSync(FIELD)
+    .filter((name) => name.endsWith('.yaml'))
+    .entries()) {
+    it(`leaves the plan of ${file.replace('.yaml', '')} the same${searchUnless(index % 4 === 0)}`, async () => {
       const snapshot = file.replace(/\.\w+\.yaml$/, '.snapshot.json');
       const [json, policy] = [snapshot, file].map((name) => readFileSync(new URL(name, FIELD), 'utf8'));
       await expectSamePlan(JSON.parse(json ?? ''), policy ?? '');

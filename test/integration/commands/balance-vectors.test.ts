@@ -5,6 +5,7 @@ import { createSnapshotReader, type SnapshotReader } from '../../../src/proxmox/
 import { type CslbVector, cslbVectors, expectedMoves } from '../../support/balancing/cslb-vectors.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../support/proxmox-api/loopback-server.ts';
 
 const PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'];
@@ -55,8 +56,8 @@ describe('cslb balance on a live cluster', () => {
   });
   after(() => server.close());
 
-  for (const vector of cslbVectors) {
-    it(`decides in the recorded state ${vector.name} as pve-cslb did`, async () => {
+  for (const [index, vector] of cslbVectors.entries()) {
+    it(`decides in the recorded state ${vector.name} as pve-cslb did${searchUnless(index % 4 === 0)}`, async () => {
       cluster = createSnapshotReader(vector.snapshot);
       const args = [
         'balance',

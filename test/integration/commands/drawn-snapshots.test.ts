@@ -44,7 +44,7 @@ describe('a plain snapshot', () => {
   }
 
   for (let seed = 1; seed <= 40; seed += 1) {
-    it(`of drawn cluster ${seed} has no secret, and gives the live plan, check and previews${seed > 8 ? ' @search' : ''}`, async () => {
+    it(`of drawn cluster ${seed} has no secret, and gives the live plan, check and previews${seed > 2 ? ' @search' : ''}`, async () => {
       const { scenario, disturb } = drawQuirkyCluster(seed);
       const { simulator, env, advance } = await labs.start(scenario);
       disturb(simulator.control);

@@ -16,6 +16,7 @@ import { silentLogger } from '../../../src/lib/logger.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
 import { createProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster, type ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const SCENARIO = fileURLToPath(new URL('../../../scripts/demo/scenario.yaml', import.meta.url));
@@ -96,7 +97,7 @@ async function balance(
 describe("the demo's scenario", () => {
   // These values cover the operator's 10 s interval in simulated time, and shorter and much longer ones.
   for (const seconds of [180, 200, 220, 400, 900]) {
-    it(`is badly skewed and balanced after 6 to 12 live migrations, evaluated every ${seconds} s`, () =>
+    it(`is badly skewed and balanced after 6 to 12 live migrations, evaluated every ${seconds} s${searchUnless(seconds === 200)}`, () =>
       inWorld(async (world) => {
         const plans = await balance(world, seconds);
         const migrations = plans.flatMap((plan) => plan.migrations);

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { backupSites, vmsOn } from '../../support/closed-loop/backup-site.ts';
 import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** The first node is the operator's endpoint. Guests migrate from the second node to the third. */
 const ROLES = ['endpoint', 'source', 'target'];
@@ -87,7 +88,7 @@ for (const { title, nodes } of SKEWS) {
       expect(site.condition('Stalled')?.status).not.to.equal('True');
     });
 
-    it('reboots every node, and brings its guests back without delay', async () => {
+    it(`reboots every node, and brings its guests back without delay${searchUnless(title === SKEWS[0]?.title || title === SKEWS.at(-1)?.title)}`, async () => {
       const guests = [1, 2, 3].flatMap((at) => [
         vm(100 * at, `pve${at}`, 4, HA),
         container(100 * at + 1, `pve${at}`, 2),

@@ -8,6 +8,7 @@ import { NODES, using } from '../../support/maintenance/ha-sites.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = { nodes: ['*'], action: 'Reboot', onlyIf: 'Always' };
 const DRAIN = { nodes: ['pve1'], action: 'Drain' };
@@ -221,7 +222,7 @@ describe('the status of a NodeMaintenance whose blockers are cured', function ()
 describe('a NodeMaintenance that has long been stalled in the turn of a drained node', () => {
   // The probe runs once a minute, so it misses some of these boots.
   for (const seconds of [0, 15, 30, 45])
-    it(`starts a guest again at once if a user reboots the node ${seconds} seconds after a check`, async () => {
+    it(`starts a guest again at once if a user reboots the node ${seconds} seconds after a check${searchUnless(seconds % 30 === 0)}`, async () => {
       const guests = [vm(100, 'pve1', 2), vm(101, 'pve1', 2, { config: { hostpci0: '0000:01:00' } })];
       const site = await startSite(guests, {
         nodes: nodes(3, 8, '32Gi').map((node) => ({ ...node, bootTime: '40s' })),

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { MAX_REQUESTS_PER_HOUR, thirtyVms } from '../../support/waiting/waiting-site.ts';
 
 const REBOOT = { action: 'Reboot', nodes: ['*'], onlyIf: 'Always' };
@@ -64,7 +65,7 @@ describe('a long wait whose cause ends 90 seconds before a deadline', function (
   this.timeout(120_000);
 
   for (const minutes of [115, 118]) {
-    it(`lets a reboot use its window of ${minutes + 58} minutes`, async () => {
+    it(`lets a reboot use its window of ${minutes + 58} minutes${searchUnless(minutes === 118)}`, async () => {
       const site = await openSite(thirtyVms(0.5), { ceph: {} });
       site.proxmox.control.setCephWarning('OSD_NEARFULL');
       // It is 00:20, and the last 37 minutes of a window are too short for this turn.

@@ -7,6 +7,7 @@ import { fullestInPreview, MIGRATE, withHomes } from '../../support/maintenance/
 import { BLOCKED, NODES, openLab, RANKED, using } from '../../support/maintenance/ha-sites.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** HA sends VM 100 to pve2, where it fits once guest 201 has moved to pve3. */
 function guestsWith(make: typeof vm) {
@@ -190,7 +191,7 @@ describe("cslb reboot if HA's busy guest would use all CPUs of its target for a 
       ['copies no large disk', vm, '800Gi'],
       ['restarts no container', container, '8Gi'],
     ] as const)
-      it(`${title} of that target on ${version}`, async () => {
+      it(`${title} of that target on ${version}${searchUnless(version === '9.2')}`, async () => {
         const guests = [
           vm(100, 'pve1', 10, { ...HA, ...busy(5, 4.5, 10) }),
           using(vm, 101, 'pve1', 7, onDisk('16Gi')),

@@ -16,6 +16,7 @@ import {
   traceOf,
   type Vm,
 } from '../../support/balancing/made-up-trace.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const SEEDS = [1, 2, 3, 4];
 
@@ -66,7 +67,7 @@ describe('Optimize on nodes whose memory is nearly full', () => {
       { load: { window: '15m' } },
       { weights: { cpu: 1, memory: 0 } },
     ]) {
-      it(`leaves no node nearly out of memory for CPU, with ${JSON.stringify(spec)} (seed ${seed})`, async () => {
+      it(`leaves no node nearly out of memory for CPU, with ${JSON.stringify(spec)} (seed ${seed})${searchUnless(seed === 1)}`, async () => {
         const trace = fullCluster(seed, (gib) => [gib]);
         const result = await run(trace, spec);
 

@@ -4,6 +4,7 @@ import { sumBy } from '../../../src/lib/collections.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { backUpFirstGuest, labOf, warningsOf } from '../../support/closed-loop/zfs-lab.ts';
+import { sampled } from '../../support/properties/searches.ts';
 import { createDice } from '../../support/soak/dice.ts';
 
 const SEEDS = Array.from({ length: 20 }, (_, position) => position + 1);
@@ -49,10 +50,10 @@ describe('drawn labs on Proxmox VE 9.2 whose ZFS caches grow', () => {
     return { migrations: site.migrations.length, warnings: warningsOf(site), overfilledMinutes };
   }
 
-  it('overfill no node, and hardly migrate or warn more than twins without a cache', async function () {
+  it('overfill no node, and hardly migrate or warn more than twins without a cache @sampled', async function () {
     this.timeout(600_000);
     const results = [];
-    for (const seed of SEEDS) {
+    for (const seed of sampled(SEEDS, (each) => each % 3 === 1)) {
       const lab = drawLab(seed);
       const cached = await play(lab, () => ({ zfsCache: lab.zfsCache, zfsCacheAtStart: '2Gi' }));
       // ZFS never releases the first 2 GiB of its cache here, so the twin's hosts use those too.

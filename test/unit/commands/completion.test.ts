@@ -3,14 +3,13 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { COMMANDS } from '../../../src/commands/commands.ts';
+import { builtMain } from '../../support/commands/built-program.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 
 const run = promisify(execFile);
-const MAIN = fileURLToPath(new URL('../../../src/main.ts', import.meta.url));
 
 /** Zsh completes only in a terminal, so a second zsh runs in one, and prints each candidate that it is offered. */
 const ZSH_SETUP = `
@@ -75,9 +74,13 @@ describe('cslb completion', () => {
     directory = await mkdtemp(join(tmpdir(), 'cslb-completion-'));
     const bin = join(directory, 'bin');
     await mkdir(bin);
-    await writeFile(join(bin, 'cslb'), `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`, {
-      mode: 0o755,
-    });
+    await writeFile(
+      join(bin, 'cslb'),
+      `#!/bin/sh\nexec '${process.execPath}' '${await builtMain()}' "$@"\n`,
+      {
+        mode: 0o755,
+      },
+    );
     await symlink('cslb', join(bin, 'pve-cslb'));
     for (const shell of Object.keys(PRESS_TAB))
       await writeFile(join(directory, `cslb.${shell}`), (await runCslb(['completion', shell])).stdout);
