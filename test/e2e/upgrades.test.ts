@@ -3,9 +3,15 @@ import { expect } from 'chai';
 import { fieldsOf } from '../../src/lib/fields.ts';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { conditionOf, stateOf } from '../support/lab/lab-objects.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import { editing } from '../support/released/edit-situation.ts';
 import { withFullHistory } from '../support/released/full-history.ts';
-import { readReleases, releaseTag, type Situation } from '../support/released/release-folder.ts';
+import {
+  LAST_RELEASE,
+  readReleases,
+  releaseTag,
+  type Situation,
+} from '../support/released/release-folder.ts';
 import { moveOf, type UpgradeLab, upgradeLabs } from '../support/released/upgrade-lab.ts';
 
 const MINUTE = 60_000;
@@ -22,8 +28,12 @@ const withRecreatedPolicy = editing('BalancePolicy', ({ status: _, metadata, ...
   return { ...policy, metadata: { ...metadata, uid: randomUUID(), annotations: Object.fromEntries(kept) } };
 });
 
+/** CI upgrades from the last release, and from each release that first stored a format. */
+const RELEASES_IN_CI = ['7f9d7f4', '0ecce1a', '1905cd4', '23be6e9', 'af43b06', LAST_RELEASE];
+
 for (const release of readReleases()) {
-  describe(`an upgrade from ${release.name}${releaseTag(release.name)}`, () => {
+  const tier = releaseTag(release.name) + searchUnless(RELEASES_IN_CI.includes(release.name));
+  describe(`an upgrade from ${release.name}${tier}`, () => {
     const openLab = upgradeLabs();
     let world: UpgradeLab;
     /** The PveCluster's `Ready` condition before the upgrade. */
