@@ -24,8 +24,10 @@ describe('what a controller does with an error', () => {
       stalled: false,
       event: false,
       level: 'error',
-      message: 'x is not a function',
+      message:
+        "The operator has hit a bug. Please report it, with the stack trace from the operator's log. The error is: x is not a function",
+      isBug: true,
     });
-    expect(outcomeOfError('thrown text').message).to.equal('thrown text');
+    expect(outcomeOfError('thrown text').message).to.match(/The error is: thrown text$/);
   });
 });

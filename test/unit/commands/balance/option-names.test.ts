@@ -18,7 +18,9 @@ const LISTS = {
 async function read({ args = [] as string[], env = {}, file = '' }) {
   const io = recordedIo({ env, stdin: file });
   const { connection, sources } = await readBalanceOptions(file ? ['-c', '-'] : args, io);
-  return { ...connection, ...mergeOptions(BALANCE_OPTIONS, ...sources) };
+  // `configured` says where the options came from, for the advice on a failed connection.
+  const { configured: _, ...connectionOptions } = connection;
+  return { ...connectionOptions, ...mergeOptions(BALANCE_OPTIONS, ...sources) };
 }
 
 function spellingsOf(name: string) {

@@ -30,7 +30,7 @@ describe('the times that kubectl cslb prints', () => {
   for (const command of ['status', 'plan'])
     it(`give a window's opening and a plan's expiry in local time, with their distance, in ${command}`, async () => {
       expect(unwrapped(await outputOf(spec, [command])))
-        .to.include('The next one opens at 10:00 CET (in 8h59m).')
+        .to.include(' opens at 10:00 CET (in 8h59m).')
         .and.match(/(until|expires at) 01:00 CET on Fri 2 Jan/)
         .and.match(/in (24h|23h59m)\)/)
         .and.not.match(TIMESTAMP);
@@ -50,7 +50,7 @@ describe('the times that kubectl cslb prints', () => {
 
   it('stay timestamps in JSON, which has the message of the condition', async () => {
     const { policies } = JSON.parse(await outputOf(spec, ['status', '--output', 'json']));
-    expect(policies[0].message).to.include('The next one opens at 2026-01-01T09:00:00Z.');
+    expect(policies[0].message).to.include('the window that opens at 2026-01-01T09:00:00Z.');
   });
 });
 
