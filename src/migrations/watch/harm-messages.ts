@@ -174,9 +174,12 @@ function describeHarmedGuest(guest: HarmedGuest): string {
 }
 
 /** Says how long the target of a container that we may not move back stays closed. Undefined for any other guest. */
-function describeStranding({ retreat, target }: HarmedGuest): string | undefined {
+function describeStranding({ retreat, node, target }: HarmedGuest): string | undefined {
   if (retreat !== 'Forbidden') return undefined;
-  return `${target} receives no guests until you reboot it, retry it or accept the harm, so repair it first.`;
+  const closure = `${target} receives no guests until you reboot it, retry it or accept the harm, so repair it first.`;
+  return node === target
+    ? `${closure} If you accept the harm now, the node stays closed for up to a day.`
+    : closure;
 }
 
 /** Announces a guest that has just been listed. A wait may last longer than its target is closed, and so leaves that out. */

@@ -60,7 +60,7 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
     ['a retry', (site: Site) => site.annotate({ [RETRY_NODES]: 'once' })],
     ['an acceptance', (site: Site) => site.accept()],
   ] as const) {
-    for (const order of ['before', 'after'])
+    for (const order of event === 'an acceptance' ? ['after'] : ['before', 'after'])
       it(`uses pve2 again on the first day, after ${event} ${order} the container is moved back`, async () => {
         const site = await strand();
         if (order === 'after') await site.moveBack();
@@ -86,6 +86,23 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
       await site.until(() => site.arrivals() > 1);
     });
   }
+
+  it('keeps pve2 closed for a day if the harm is accepted while the container is still down there', async () => {
+    const site = await strand();
+    expect(site.ready()).to.contain(
+      `${CLOSURE}, so repair it first. If you accept the harm now, the node stays closed for up to a day.`,
+    );
+    site.accept();
+    await site.pass(15);
+    site.restart();
+    await site.moveBack();
+    await site.pass(15);
+    expect([site.arrivals(), site.down()]).to.deep.equal([1, []]);
+    expect(site.ready()).to.contain('pve2 receives no guests for up to a day');
+    site.control.allowStarts('pve2');
+    await site.passADay();
+    await site.until(() => site.arrivals() > 1);
+  });
 
   for (const state of ['running', 'stopped'])
     it(`keeps pve2 closed if the watch first finds the container ${state} on its old node`, async () => {
@@ -198,6 +215,16 @@ describe('cslb balance with a token that cannot bring back a container that pve2
     };
   }
 
+  it('uses pve2 again only a day after a run with --accept-harm while the container is still down there', async () => {
+    const site = await strand();
+    await site.repairAndRunWith('--accept-harm');
+    await site.moveBack();
+    expect(site.guestsOnTarget()).to.deep.equal([]);
+    await site.clock.advance(DAY_MINUTES * 60_000);
+    await site.balance();
+    expect(site.guestsOnTarget().map(({ status }) => status)).to.include('running');
+  });
+
   for (const way of ['--retry-nodes', '--accept-harm']) {
     it(`sends pve2 no further container for days, until a run with ${way}`, async () => {
       const site = await strand();
@@ -214,7 +241,7 @@ describe('cslb balance with a token that cannot bring back a container that pve2
       expect(site.guestsOnTarget()).not.to.deep.equal([]);
     });
 
-    for (const order of ['before', 'after'])
+    for (const order of way === '--accept-harm' ? ['after'] : ['before', 'after'])
       it(`uses pve2 again on the first day, after a run with ${way} ${order} the container is moved back`, async () => {
         const site = await strand();
         if (order === 'after') await site.moveBack();

@@ -275,11 +275,16 @@ describe('a node that has stranded a container, because the token may not start 
   const DOWN_GUEST = inStage('Forbidden', FAILED_START);
   const MOVED_GUEST = inStage('Forbidden', { ...FAILED_START, state: 'Restarted', node: 'pve1' });
 
-  it('accepts guests at once after an acceptance, wherever the container is', () => {
-    for (const guest of [DOWN_GUEST, MOVED_GUEST]) {
-      const record = withAcceptance({ ...RECORD, harmedGuests: [guest] }, msAt(60), msAt(90));
-      expect([reasonAt(90, record), record.harmedGuests]).to.deep.equal([undefined, []]);
-    }
+  it('accepts guests at once after an acceptance if the container has left it', () => {
+    const record = withAcceptance({ ...RECORD, harmedGuests: [MOVED_GUEST] }, msAt(60), msAt(90));
+    expect([reasonAt(90, record), record.harmedGuests]).to.deep.equal([undefined, []]);
+  });
+
+  it('stays closed for the usual day after an acceptance while the container is still down there', () => {
+    const record = withAcceptance({ ...RECORD, harmedGuests: [DOWN_GUEST] }, msAt(60), msAt(90));
+    expect(record.incidents).to.deep.equal([FAILURE]);
+    expect(reasonAt(90, record)).to.contain('receives no guests for up to a day');
+    expect(reasonAt(WEEK, record)).to.equal(undefined);
   });
 
   it('leaves only a container that is still down listed after a retry, and keeps the entries of other guests', () => {
