@@ -147,7 +147,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/drain/shutdown-consent.ts',
     ],
     tests: [
-      'test/unit/maintenance/drain/{cache-advice,decide-drain,guest-fate,guest-remedies,least-downtime}.test.ts',
+      'test/unit/maintenance/drain/{cache-advice,decide-drain,guest-fate,guest-remedies,least-downtime,maintenance-mode}.test.ts',
       'test/unit/maintenance/moves/failed-targets.test.ts',
       'test/unit/maintenance/drain/{ha-targets,long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
     ],

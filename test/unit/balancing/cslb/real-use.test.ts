@@ -27,6 +27,12 @@ describe('Cslb, judging by real use', () => {
     expect(movesOf(planFor(ONE_FULL, SIZES))).to.deep.equal(['101 pve2']);
   });
 
+  it("states the imbalance by real use beside pve-cslb's, which it shows only with minimumGain: 0%", () => {
+    const [byUse, byLoadAverage] = [{}, gaining('0%')].map((spec) => planFor(ONE_FULL, SIZES, spec));
+    expect(byUse).to.not.have.property('imbalanceByUse');
+    expect(byLoadAverage?.imbalanceByUse).to.be.above(0).and.equal(byUse?.imbalance.value);
+  });
+
   it("passes over pve-cslb's move if that only lowers a load average, except with minimumGain: 0%", () => {
     const nodes = [using(49, 30), using(5, 45), using(5, 85)];
     const guests = [vm(101, 3, 10), vm(102, 3, 12), vm(301, 0, 8)];

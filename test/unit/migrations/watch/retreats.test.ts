@@ -287,6 +287,19 @@ describe('a node that has stranded a container, because the token may not start 
     expect(reasonAt(WEEK, record)).to.equal(undefined);
   });
 
+  it('loses its incident at an acceptance although other guests are down there, or its container is down elsewhere', () => {
+    const otherFailure = { ...FAILURE, vmid: 102, node: 'pve3' };
+    const record = {
+      incidents: [otherFailure, STRANDED],
+      harmedGuests: [
+        { ...DOWN_GUEST, node: 'pve1' },
+        harmed({ vmid: 102, node: 'pve3' }),
+        harmed({ vmid: 103 }),
+      ],
+    };
+    expect(withAcceptance(record, msAt(60), msAt(90)).incidents).to.deep.equal([otherFailure]);
+  });
+
   it('leaves only a container that is still down listed after a retry, and keeps the entries of other guests', () => {
     const otherGuest = inStage('Due', { vmid: 102 });
     const listedAfterRetry = (guest: typeof otherGuest) =>
