@@ -96,8 +96,8 @@ export function createPolicyContext(
     },
     hasHolderChanged() {
       const holder = clusterLocks.findHolder(cluster, record.object, peers().all, clock.now());
-      if (holder === undefined) return !guestWatch.history?.abandonedRuns().length;
-      return !isDeepStrictEqual(holder, scratch.holder);
+      if (!isDeepStrictEqual(holder, scratch.holder)) return true;
+      return holder === undefined && !guestWatch.history?.abandonedRuns().length;
     },
     stopReason(run) {
       const policy = record.object;

@@ -74,6 +74,7 @@ describe('a policy that reports ClusterHeld', () => {
 
     expect(await migratesWithin(world, 8)).to.equal(false);
     expect(conditionOf(world, 'Ready')).to.equal('True ClusterHeld');
+    expect(messageOf(world, 'Ready')).to.include("BalancePolicy 'old' was deleted");
     expect(await migratesWithin(world, 3)).to.equal(true);
   });
 });
