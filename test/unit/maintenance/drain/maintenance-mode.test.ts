@@ -30,7 +30,7 @@ const UNREAD = { ...absentNode('pve1', 'Maintenance'), byRequest: true } as cons
 const HA_MOVING = { ...UNREAD, isHaMoving: true } as const;
 const ha = haService();
 const DEVICE = { examination: examined({ devices: ['hostpci0'] }) };
-const STOPPED_HA = { status: 'stopped', ha: haService({ state: 'stopped', request: 'stopped' }) } as const;
+const STOPPED_HA = { status: 'stopped', ha: haService({ state: 'stopped' }) } as const;
 const SKIPPED = "the plan's own reason";
 
 /** Returns the remedies and the phrase for a guest on pve1 that the plan of a drain does not move. */
