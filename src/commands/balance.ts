@@ -146,7 +146,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
       if (confirmedChange !== undefined) return await confirmCluster(record, io);
       if (acceptedUntil !== undefined)
         return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
-      // The option may stand in a cron job's line, so it ends no wait that ends by itself after a day.
+      // A cron job may pass this option at every run, so it opens only the nodes that have stranded a container.
       if (retriesNodes) await record.watch.store(withoutStranding);
       return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
     } finally {

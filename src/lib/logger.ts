@@ -25,7 +25,7 @@ export function logIfUnexpected(logger: Logger, error: unknown): void {
   if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
 }
 
-/** Returns a logger that also calls `onBug` for each error that is logged with its stack, as only a bug is. */
+/** Returns a logger that also calls `onBug` for each error line with the field `err`. Only a bug is logged with that field. */
 export function withBugListener(logger: Logger, onBug: () => void): Logger {
   return {
     debug: (fields, message) => logger.debug(fields, message),

@@ -28,7 +28,7 @@ export interface HaService {
   readonly fault: string | undefined;
 }
 
-/** What a node has to do with HA's maintenance mode. */
+/** A node's state in HA's maintenance mode. */
 export interface MaintenanceMode {
   /** Whether an admin enabled that mode for the node. If so, the mode survives a reboot. */
   readonly byRequest?: boolean;

@@ -16,7 +16,7 @@ import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { MaintenanceProgram } from './advice.ts';
 
-/** Words what is left to do about a node in HA's maintenance mode. This module does no I/O. */
+/** Describes what is left to do about a node in HA's maintenance mode. This module does no I/O. */
 
 /** Whether the maintenance may empty a node in that mode. A standing reboot would take the node from under its admin. */
 export function namesNodeAlone({ nodes }: NodeMaintenanceSpec, node: string): boolean {

@@ -5,7 +5,7 @@ import { latestPastTime } from '../record/migration-record.ts';
 /**
  * Returns how many milliseconds to wait until the cluster's statistics reflect the most recent migration, or
  * 0 if they already do. The migrations of all BalancePolicies and NodeMaintenances on the cluster count,
- * also of deleted ones.
+ * even if their owner has been deleted.
  *
  * @param readTime When the statistics were read, on the Proxmox clock. Defaults to now.
  */
