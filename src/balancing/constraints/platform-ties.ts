@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../lib/collections.ts';
+import { compareVersions } from '../../lib/versions.ts';
 import { type Cluster, type Guest, type NodeStats, onlineNodes } from '../model/cluster.ts';
 import type { NodeTie } from '../model/guest-examination.ts';
 
@@ -38,14 +39,8 @@ function differingPlatforms({ nodes }: Nodes): ReadonlyMap<string, Platform> {
 
 function platformOf({ pveVersion, cpuVendor }: NodeStats): Platform {
   const release = Number.parseInt(pveVersion, 10) || undefined;
-  const givesIdentities = release ? versionNumber(pveVersion) >= versionNumber(IDENTITY_VERSION) : undefined;
+  const givesIdentities = release ? compareVersions(pveVersion, IDENTITY_VERSION) >= 0 : undefined;
   return { release, vendor: cpuVendor, givesIdentities };
-}
-
-/** Turns a version such as `9.1.2` into a number that orders it. */
-function versionNumber(version: string): number {
-  const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
-  return (major * 1_000 + minor) * 1_000 + patch;
 }
 
 /** Whether Proxmox would refuse a guest's return from `target` until `home` is updated (docs/development/proxmox-api.md §6.1). */

@@ -6,6 +6,7 @@ import type {
 import { indexBy, unique } from '../../lib/collections.ts';
 import { listOf } from '../../lib/fields.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import { compareVersions } from '../../lib/versions.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import {
   type GuestConfig,
@@ -15,7 +16,7 @@ import {
   type VmPrecondition,
   vmPrecondition,
 } from '../responses/guest-responses.ts';
-import { compareVersions, isSet, ownValue } from '../responses/lenient.ts';
+import { isSet, ownValue } from '../responses/lenient.ts';
 import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
 import { ANYTHING, partial, text } from '../responses/schema.ts';
 import { BALLOON_FIELDS, inflatedBalloon } from './balloon.ts';

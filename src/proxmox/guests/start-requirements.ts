@@ -1,5 +1,5 @@
 import type { UnmetRequirement } from '../../balancing/model/guest-examination.ts';
-import { compareVersions } from '../responses/lenient.ts';
+import { compareVersions } from '../../lib/versions.ts';
 import { list, object, text } from '../responses/schema.ts';
 import { type CachedReader, LONG_TTL_MS, parsedOnce, SHORT_TTL_MS } from './response-cache.ts';
 

@@ -13,6 +13,3 @@ const OFF: readonly unknown[] = [undefined, null, 0, '0', '', false];
 export function isSet(flag: unknown): boolean {
   return !OFF.includes(flag);
 }
-
-/** Compares machine versions such as `10.1` and `9.2+pve1`, or kernel releases. */
-export const compareVersions = new Intl.Collator('en', { numeric: true }).compare;

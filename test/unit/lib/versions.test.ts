@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { compareVersions } from '../../../../src/proxmox/responses/lenient.ts';
+import { compareVersions } from '../../../src/lib/versions.ts';
 
 describe('compareVersions', () => {
   it('sorts machine versions and kernel releases by their numbers', () => {
