@@ -111,3 +111,9 @@ export function isComplete(
 ): boolean {
   return findCondition(status?.conditions, 'Complete')?.status === 'True';
 }
+
+export function isStalledByHarm(
+  status: { readonly conditions?: readonly Condition[] | undefined } | undefined,
+): boolean {
+  return findCondition(status?.conditions, 'Ready')?.reason === 'GuestHarmed';
+}

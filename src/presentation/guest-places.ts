@@ -1,4 +1,4 @@
-import { findCondition } from '../api/condition-updates.ts';
+import { isStalledByHarm } from '../api/condition-updates.ts';
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { vmidAndName } from '../balancing/model/guest-name.ts';
@@ -6,10 +6,6 @@ import { partition } from '../lib/collections.ts';
 import { describeAwayGuests } from '../maintenance/homes/away-guests.ts';
 import { homesOf } from '../maintenance/homes/guest-homes.ts';
 import { placesOf } from '../maintenance/homes/guest-places.ts';
-
-export function isStalledByHarm({ conditions }: NodeMaintenanceStatus): boolean {
-  return findCondition(conditions, 'Ready')?.reason === 'GuestHarmed';
-}
 
 /**
  * Says in sentences where the guests of a maintenance's migrations are. Of a guest that has not been seen since its

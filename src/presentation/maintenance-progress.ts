@@ -1,4 +1,4 @@
-import { isComplete } from '../api/condition-updates.ts';
+import { isComplete, isStalledByHarm } from '../api/condition-updates.ts';
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { endsDrain, rebootsNodes } from '../api/maintenance-actions.ts';
@@ -10,7 +10,7 @@ import { abbreviateList, present } from '../lib/text/listing.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
 import { wasRunning } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-import { describePlaces, isStalledByHarm } from './guest-places.ts';
+import { describePlaces } from './guest-places.ts';
 
 /** Says how far a maintenance has come, and what it has done. The commands and the web UI share these texts. */
 

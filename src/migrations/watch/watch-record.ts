@@ -147,15 +147,23 @@ export function withState({ locked: _, detail: __, ...guest }: HarmedGuest, harm
 /**
  * Accepts the harm that was listed until a time. Later harm stays open, because the user has not seen it. An
  * entry is kept only so that its node accepts no guests. A node that has stranded a container opens at once if that
- * container has left it. Otherwise its user only wants the work to go on, so the node stays closed for the usual day.
+ * container has left it, and no maintenance is stalled by harm. Otherwise its user may only want the work to go on,
+ * without a repair, so the node stays closed for the usual day.
  */
-export function withAcceptance(record: WatchRecord, cutoffTime: number, now: number): WatchRecord {
+export function withAcceptance(
+  record: WatchRecord,
+  cutoffTime: number,
+  now: number,
+  isMaintenanceStalled = false,
+): WatchRecord {
   // A time in the future would accept harm before it happens.
   if (cutoffTime > now + MAX_NODE_CLOCK_SKEW_MS) return record;
-  const { harmedGuests: listedGuests = [], incidents = [] } = withoutStranding(record, cutoffTime);
+  const openedRecord = withoutStranding(record, cutoffTime);
+  const { harmedGuests: listedGuests = [] } = isMaintenanceStalled ? record : openedRecord;
+  const isUnrepaired = ({ vmid, node }: Incident) =>
+    isMaintenanceStalled || listedGuests.some((guest) => guest.vmid === vmid && guest.node === node);
   const unrepairedIncidents = (record.incidents ?? [])
-    .filter((incident) => hasStrandedBy(incident, cutoffTime))
-    .filter(({ vmid, node }) => listedGuests.some((guest) => guest.vmid === vmid && guest.node === node))
+    .filter((incident) => hasStrandedBy(incident, cutoffTime) && isUnrepaired(incident))
     .map(({ stranded: _, ...incident }) => incident);
   const harmedGuests = listedGuests.flatMap((guest) => {
     if (harmStateOf(guest) === 'Accepted' || !isAcceptedBy(guest, cutoffTime)) return [guest];
@@ -164,7 +172,8 @@ export function withAcceptance(record: WatchRecord, cutoffTime: number, now: num
   const possiblyHarmedGuests = (record.possiblyHarmedGuests ?? []).filter(
     (each) => !isAcceptedBy(each, cutoffTime),
   );
-  return { ...record, harmedGuests, possiblyHarmedGuests, incidents: [...incidents, ...unrepairedIncidents] };
+  const incidents = [...(openedRecord.incidents ?? []), ...unrepairedIncidents];
+  return { ...record, harmedGuests, possiblyHarmedGuests, incidents };
 }
 
 /** Returns the guests that an acceptance until this time concerns. A stranded container's incident may outlive its entry. */

@@ -176,6 +176,53 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
   });
 });
 
+describe('a drain whose token cannot bring back a container that pve2 does not start', function () {
+  this.timeout(120_000);
+  const open = badBootSites();
+  const labs = liveLabs();
+  let simulator: Simulator | undefined;
+  afterEach(() => simulator?.stop());
+
+  it('avoids pve2 if its user moves that container back, and accepts the harm to go on anyway', async () => {
+    const guests = [...[101, 102, 103].map((vmid) => container(vmid, 'pve1', 8)), vm(301, 'pve3', 24)];
+    const site = await open(guests, { users: SCENARIO.users ?? [] });
+    site.control.failStarts('pve2');
+    site.maintain({ action: 'Drain', nodes: ['pve1'], ...RESTART });
+    await site.until(() => site.harmed().length > 0);
+    const [vmid = 0] = site.down();
+    site.control.bulkMigrate('pve2', [vmid], 'pve1');
+    await site.pass(1);
+    site.control.actAsUser(vmid, 'start');
+    await site.pass(6);
+    expect(site.condition('Ready')?.message).to.contain('It is now on pve1').and.contain('To go on anyway');
+    site.accept();
+    await site.pass(15);
+    expect([site.down(), site.condition('Ready')?.reason]).to.deep.equal([[], 'Drained']);
+  });
+
+  it('leaves no further container down after `cslb balance --accept-harm`, although only pve2 has room', async () => {
+    const scenario = ordinaryCluster(GUESTS, {}, [...BALANCING_PRIVILEGES, 'Pool.Allocate']);
+    const clock = createVirtualClock();
+    simulator = await startDirectSimulator({ scenario, clock });
+    const { control, cluster } = simulator;
+    const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) => clock.advance(milliseconds));
+    const drain = () => cslb('drain pve1 --restart-containers --yes');
+    await clock.advance(1_200_000);
+    control.failStarts('pve2');
+    await drain();
+    const { vmid } = cluster.guests().find(({ node }) => node === 'pve2') ?? expect.fail();
+    control.bulkMigrate('pve2', [vmid], 'pve1');
+    await clock.advance(60_000);
+    control.actAsUser(vmid, 'start');
+    await clock.advance(2 * 3_600_000);
+    const [flags] = /--accept-harm [^`]+/.exec((await drain()).text) ?? expect.fail();
+    await cslb(`balance ${flags}`);
+    const { text } = await drain();
+    expect(cluster.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
+    expect(text).to.contain('pve2 receives no guests for up to a day');
+  });
+});
+
 describe('cslb balance with a token that cannot bring back a container that pve2 does not start', function () {
   this.timeout(120_000);
   const labs = liveLabs();

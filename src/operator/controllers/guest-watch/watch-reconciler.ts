@@ -1,5 +1,7 @@
+import { isStalledByHarm } from '../../../api/condition-updates.ts';
 import type { WatchedGuest } from '../../../api/generated/pve-cluster.ts';
 import { ACCEPT_HARM } from '../../../api/resource.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import type { Logger } from '../../../lib/logger.ts';
@@ -87,13 +89,16 @@ export async function reconcileWatch(
 async function acceptIfRequested(
   context: WatchContext,
   cluster: StoredCluster,
-  { events }: Services,
+  { events, clusters }: Services,
 ): Promise<void> {
   const until = Date.parse(cluster.metadata.annotations?.[ACCEPT_HARM] ?? '');
   if (vmidsToAccept(context.lists(), until).length === 0) return;
   const guests = unacceptedGuests(context.lists()).filter((guest) => isAcceptedBy(guest, until));
   const now = await context.proxmox.readTime(context.signal);
-  await context.store((record) => withAcceptance(record, until, now));
+  const isMaintenanceStalled = clusters
+    .maintenances()
+    .some((each) => clusterKeyOf(each) === objectKey(cluster) && isStalledByHarm(each.status));
+  await context.store((record) => withAcceptance(record, until, now, isMaintenanceStalled));
   // A time in the future accepts nothing.
   const left = unacceptedGuests(context.lists());
   for (const guest of guests.filter(({ vmid }) => !left.some((each) => each.vmid === vmid))) {
