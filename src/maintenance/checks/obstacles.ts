@@ -318,16 +318,14 @@ function busyHa({ node, cluster: { guests, ha, nodes } }: RebootPreconditions): 
   const isInMode = isInRequestedMaintenance(nodes.find(({ name }) => name === node));
   const haGuests = guests.filter((guest) => guest.ha !== undefined);
   const failingGuest = haGuests.find((guest) => guest.ha?.isMoveFailing);
+  const until = UNTIL_IT_HAS_PASSED;
   if (failingGuest)
-    return (
-      !(isInMode && failingGuest.node === node) && { ...explainFailingMove(failingGuest), stalled: true }
-    );
+    return !(isInMode && failingGuest.node === node) && { ...explainFailingMove(failingGuest), until };
   // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
   const busyGuests = haGuests
     .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
     .sort(ascending(({ vmid }) => vmid))
     .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
-  const until = UNTIL_IT_HAS_PASSED;
   if (busyGuests.length > 0)
     return { cause: `Proxmox HA is busy with guests: ${abbreviateList(busyGuests)}.`, until };
   if (haGuests.length === 0 || ha.hold === undefined) return undefined;

@@ -1,7 +1,9 @@
 import type { Cluster, ClusterNode, Guest } from '../../balancing/model/cluster.ts';
 import { IN_MAINTENANCE_MODE } from '../../balancing/model/maintenance-mode.ts';
 import { ascending } from '../../lib/collections.ts';
+import { isRunning } from '../responses/cluster.ts';
 import { isMigrateTask, parseVmid } from '../responses/upid.ts';
+import { mayBackUp } from '../tasks/backups.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 
@@ -31,15 +33,29 @@ function isArriving({ ha, node, status, settling }: Guest, source: string): bool
   return hasLeft && (status === 'stopped' || settling);
 }
 
-/** An older failure has nothing to do with the present move. */
-const MAX_FAILURE_AGE_MS = 3_600_000;
+/** HA tries again about every 20 seconds, and a brief fault of the target can fail a few attempts. */
+const MIN_FAILURES = 4;
+/** A further failure would have followed within this time, plus the duration of an attempt. */
+const MAX_RETRY_DELAY_SECONDS = 60;
 
-/** Whether the guest's last two migrations have failed, and no user's request lies between or after them. */
-function keepsFailing({ vmid }: Guest, { tasks, resourcesTime }: ClusterReads): boolean {
+/**
+ * Whether the guest's last migrations have all failed, and the present attempt has not outlasted them. Only the failures
+ * after a user's request or a backup count, because a backup's lock fails every attempt until that backup ends.
+ */
+function keepsFailing({ vmid, node }: Guest, { tasks, resourcesTime }: ClusterReads): boolean {
   const lastTasks = tasks
-    .filter(({ type, id }) => isMigrateTask(type) && parseVmid(id) === vmid)
-    .filter(({ endtime = 0 }) => resourcesTime - endtime * 1_000 < MAX_FAILURE_AGE_MS)
-    .sort(ascending(({ starttime }) => starttime))
-    .slice(-2);
-  return lastTasks.filter(({ type, status }) => type !== 'hamigrate' && !succeeded(status)).length === 2;
+    .filter((task) =>
+      isMigrateTask(task.type)
+        ? parseVmid(task.id) === vmid && !isRunning(task)
+        : task.node === node && mayBackUp(task, vmid),
+    )
+    .sort(ascending((task) => (isRunning(task) ? Number.MAX_SAFE_INTEGER : (task.endtime ?? 0))))
+    .slice(-MIN_FAILURES);
+  const failures = lastTasks.filter(
+    ({ type, status }) => isMigrateTask(type) && type !== 'hamigrate' && !succeeded(status),
+  );
+  const lastFailure = failures[MIN_FAILURES - 1];
+  if (!lastFailure) return false;
+  const { starttime, endtime = starttime } = lastFailure;
+  return resourcesTime / 1_000 - endtime < endtime - starttime + MAX_RETRY_DELAY_SECONDS;
 }

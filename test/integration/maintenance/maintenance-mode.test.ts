@@ -185,6 +185,39 @@ describe("cslb drain of a node in HA's maintenance mode", () => {
   });
 });
 
+describe("cslb drain while HA's move of a guest fails for a while", () => {
+  const guests = [...NEIGHBOURS, using(vm, 300, 'pve3', 4, HA)];
+
+  function failMoves(lab: Awaited<ReturnType<typeof openModeLab>>, count: number): void {
+    const failNext = () => lab.control.failNextMigration(300, 'migration aborted');
+    let remaining = count - 1;
+    failNext();
+    lab.cluster.tasks.onStart(({ type, id }) => {
+      if (type !== 'qmigrate' || id !== '300' || remaining === 0) return;
+      remaining -= 1;
+      lab.cluster.timeline.after(8_000, failNext);
+    });
+  }
+
+  it('waits until the third attempt has emptied the node', async () => {
+    const lab = await openModeLab(guests, { migrationBandwidth: '50Mi' });
+    failMoves(lab, 2);
+    await lab.setMode(true, 0);
+    const { code, stdout } = await lab.cslb('drain pve3');
+    expect([code, lab.guestsOn('pve3'), lab.moves().length], stdout).to.deep.equal([0, [], 3]);
+  });
+
+  it('names a failing move between other nodes, and waits until it has succeeded', async () => {
+    const lab = await openModeLab(guests, withHomes(guests, { nodesOf: homeOnly }));
+    await lab.setMode(true);
+    failMoves(lab, 10);
+    await lab.setMode(false, 2);
+    const { code, text } = await lab.cslb('drain pve2');
+    expect([code, lab.guestsOn('pve2')], text).to.deep.equal([0, []]);
+    expect(text).to.include('HA keeps failing to move 300 vm-300 to pve3.');
+  });
+});
+
 describe("cslb reboot of a node in HA's maintenance mode", () => {
   it('exits with 3 once the node is back, and brings the guests home when it is repeated after the mode', async () => {
     const lab = await openModeLab();

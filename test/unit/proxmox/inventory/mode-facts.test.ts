@@ -47,18 +47,24 @@ describe("a node with guests in an admin's maintenance mode", () => {
 });
 
 describe('a guest that HA is moving', () => {
-  for (const [situation, tasks, isFailing] of [
-    ['two failures', ['qmigrate failed', 'qmigrate failed'], true],
-    ['one failure', ['qmigrate failed'], undefined],
-    ['a failure and a success', ['qmigrate failed', 'qmigrate OK'], undefined],
-    ['the failures of two requests', ['qmigrate failed', 'hamigrate OK', 'qmigrate failed'], undefined],
+  const FAILURE = 'qmigrate failed';
+  const THREE = [FAILURE, FAILURE, FAILURE];
+  for (const [situation, tasks, isFailing, ageSeconds = 10] of [
+    ['four failures', [...THREE, FAILURE], true],
+    ['four failures and the start of a further attempt', [...THREE, FAILURE, 'qmigrate'], true],
+    ['three failures', THREE, undefined],
+    ['failures and a success', [...THREE, FAILURE, 'qmigrate OK'], undefined],
+    ['the failures of two requests', [...THREE, 'hamigrate OK', FAILURE], undefined],
+    ['failures and an attempt that outlasts them', [...THREE, FAILURE, 'qmigrate'], undefined, 120],
+    ['failures during a backup that still runs', ['vzdump', ...THREE, FAILURE], undefined],
+    ['failures during a backup that has ended', [...THREE, FAILURE, 'vzdump OK'], undefined],
   ] as const)
     it(`${isFailing ? 'counts' : 'does not count'} as failing after ${situation}`, async () => {
       const responses = withRequest('maintenance', { state: 'migrate', target: 'pve2' });
       const now = Math.floor((await inventoryOf(responses)).proxmoxTime / 1_000);
       responses['/cluster/tasks'] = tasks.map((task, at) => {
         const [type, status] = task.split(' ');
-        const starttime = now - 300 + 30 * at;
+        const starttime = now - ageSeconds - 20 * (tasks.length - 1 - at);
         const upid = `UPID:pve1:00000001:00000001:${starttime.toString(16).toUpperCase()}:${type}:100:root@pam:`;
         return {
           upid,
@@ -67,8 +73,7 @@ describe('a guest that HA is moving', () => {
           id: '100',
           user: 'root@pam',
           starttime,
-          endtime: starttime + 5,
-          status,
+          ...(status && { endtime: starttime + 5, status }),
         };
       });
       expect(guest(await inventoryOf(responses), 100)?.ha?.isMoveFailing).to.equal(isFailing);
