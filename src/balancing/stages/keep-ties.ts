@@ -1,5 +1,6 @@
 import { ascending, sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { controlPlaneOf } from '../constraints/control-planes.ts';
 import { guestBlock } from '../constraints/guest-block.ts';
 import { leavesForDrain, skippedGuest } from '../constraints/movable-guests.ts';
 import { countBrokenTies, isOneWayTarget, mayBeTied, privateNetworksOf } from '../constraints/node-ties.ts';
@@ -150,7 +151,8 @@ function planDrain(leavers: readonly Guest[], search: LimitSearch): Attempt {
 
 /**
  * Keeps guests off the updated nodes from which they could not return, as far as that costs nothing. It breaks no further
- * tie, takes no node's last CPU, and moves no other guest to make room, because that guest would be stranded instead.
+ * tie, takes no node's last CPU, and puts no further control-plane VMs on one host. It moves no other guest to make room,
+ * because that guest would be stranded instead.
  */
 function avoidOneWayTargets(drainTry: Attempt, leavers: readonly Guest[], search: LimitSearch): Attempt {
   const { index } = search;
@@ -168,8 +170,17 @@ function avoidOneWayTargets(drainTry: Attempt, leavers: readonly Guest[], search
   const countBystanders = ({ migrations }: Plan) =>
     migrations.filter(({ vmid }) => !leavers.some((guest) => guest.vmid === vmid)).length;
   const costsMore = (trial: Plan) =>
-    countBystanders(trial) > countBystanders(plan) || (overloadsAnyNode(trial) && !overloadsAnyNode(plan));
+    countBystanders(trial) > countBystanders(plan) ||
+    (overloadsAnyNode(trial) && !overloadsAnyNode(plan)) ||
+    countControlPlaneHosts(trial, index) < countControlPlaneHosts(plan, index);
   return addLimits(drainTry, limits, search, costsMore);
+}
+
+/** Counts the hosts of each control plane after the plan, and returns the sum. */
+function countControlPlaneHosts({ migrations }: Plan, { cluster }: ClusterIndex): number {
+  const targets = targetsOf(migrations);
+  const members = cluster.guests.filter((guest) => controlPlaneOf(guest) !== undefined);
+  return new Set(members.map((vm) => `${targets.get(vm.vmid) ?? vm.node} ${controlPlaneOf(vm)}`)).size;
 }
 
 /** Adds the limits if the drain gets no worse with them. Otherwise, it tries each half of the list. */
