@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/condition-updates.ts';
 import { keepsNodeEmpty } from '../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../api/node-states.ts';
 import { isSuspended } from '../../api/suspension.ts';
@@ -22,8 +23,7 @@ export function nodesHeldFromPolicies(
   const held = heldNodes(maintenances);
   const isClusterFree = held.length === 0 && nodesHeldByCommands(inventory).length === 0;
   const awaited = waitingDrains(maintenances, now).filter(
-    ({ name, isDue, reason = 'ClusterHeld' }) =>
-      isEmpty(name, inventory) || (isDue && reason === 'ClusterHeld' && isClusterFree),
+    ({ name, isDue, isBlocked }) => isEmpty(name, inventory) || (isDue && !isBlocked && isClusterFree),
   );
   return [...awaited, ...held];
 }
@@ -52,15 +52,17 @@ function heldBy(maintenance: StoredMaintenance, name: string): HeldNode {
   return { name, holder: `NodeMaintenance '${objectKey(maintenance)}'` };
 }
 
-/** Returns the nodes of the drains that have not begun, with the reason for which each waits, if any. */
+/** Returns the nodes of the drains that have not begun, and whether more than its turn keeps each from beginning. */
 function waitingDrains(maintenances: readonly StoredMaintenance[], now: number) {
   return maintenances
     .filter((each) => keepsNodeEmpty(each.spec.action))
     .filter((drain) => !isSuspended(drain) && drain.metadata.deletionTimestamp === undefined)
     .flatMap((drain) =>
       drain.spec.nodes.flatMap((name) => {
-        const { state = 'Waiting', reason } = entryOf(drain.status ?? {}, name) ?? {};
-        return state === 'Waiting' ? [{ ...heldBy(drain, name), reason, isDue: mayWork(drain, now) }] : [];
+        const { state = 'Waiting', reason = 'ClusterHeld' } = entryOf(drain.status ?? {}, name) ?? {};
+        const isStalled = findCondition(drain.status?.conditions, 'Stalled')?.status === 'True';
+        const isBlocked = isStalled || reason !== 'ClusterHeld';
+        return state === 'Waiting' ? [{ ...heldBy(drain, name), isBlocked, isDue: mayWork(drain, now) }] : [];
       }),
     );
 }

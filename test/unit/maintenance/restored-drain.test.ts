@@ -119,6 +119,16 @@ describe('a drain that has not begun', () => {
     expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
   });
 
+  it('leaves its node to the policies while a lock that only a user removes stalls it', async () => {
+    const world = createPolicyWorld();
+    world.proxmox.power.lock = 'No reboots this week';
+    world.proxmox.addGuest(900, 'pve3');
+    world.maintain(DRAIN);
+    world.apply('lab', BALANCING);
+    expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
+    expect(maintenanceCondition(world, 'Stalled')).to.equal('True ClusterHeld');
+  });
+
   it('holds up no other maintenance while it waits for its window, although its node is empty', async () => {
     const world = createPolicyWorld();
     world.maintain({ ...DRAIN, ...CLOSED_WINDOW }, 'later');
