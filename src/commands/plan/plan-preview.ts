@@ -24,7 +24,7 @@ import { unavailableTargetsFor } from '../../policy/evaluation/awaited-targets.t
 import { oftenOffQuery, oftenOffTargets } from '../../policy/evaluation/often-off-targets.ts';
 import { type PolicyRequest, planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
-import { dataProblem } from '../../policy/status/data-problem.ts';
+import { type DataProblem, dataProblem } from '../../policy/status/data-problem.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/status/placement-messages.ts';
 import { describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
@@ -62,6 +62,8 @@ export interface PlanPreview {
   readonly notesBesideStatus: readonly string[];
   /** Why the plan may differ from the one for a quorate cluster that was read in full. */
   readonly doubts: readonly string[];
+  /** What the operator's condition `DataComplete` would report. */
+  readonly dataProblem: DataProblem | undefined;
   /** Set if the state file of `cslb balance` has a relief that waits for a window. */
   readonly hasKeptRelief?: true;
 }
@@ -153,6 +155,7 @@ export async function previewPlan(
       ...notesOnResult(plan, boundGuests.length > 0 && boundGuests.length === movability.guests),
     ],
     impasse: describeImpasse(plan),
+    dataProblem: dataProblem(livePlan.cluster, livePlan.plan.skipped),
   };
 }
 

@@ -6,7 +6,6 @@ import { logIfUnexpected } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';
-import { dataProblem } from '../../policy/status/data-problem.ts';
 import { drainedCondition } from '../../policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../policy/status/load-series.ts';
 import { nodeFailoverStatus } from '../../policy/status/node-loss-condition.ts';
@@ -123,7 +122,8 @@ async function checkFailover(cluster: LoadedCluster): Promise<FailoverResult> {
 }
 
 /** Returns the conditions of a BalancePolicy with this plan, except for `SurvivesNodeLoss`. */
-async function conditionsOf({ plan, cluster: loaded }: PlanPreview): Promise<readonly ConditionUpdate[]> {
+async function conditionsOf(preview: PlanPreview): Promise<readonly ConditionUpdate[]> {
+  const { plan, cluster: loaded, dataProblem } = preview;
   const { inventory, policy } = loaded;
   const { cluster, quorate, bulkShutdown: task } = inventory;
   // Use `Acting`, because other activities add advice about the policy's mode to the condition messages. That
@@ -133,7 +133,7 @@ async function conditionsOf({ plan, cluster: loaded }: PlanPreview): Promise<rea
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 || (await failoverFactsOf(loaded)).seesAllGuests;
   return [
-    ...evaluatedConditions(plan, activity, dataProblem(cluster, plan.skipped)).map((each) =>
+    ...evaluatedConditions(plan, activity, dataProblem).map((each) =>
       each.type === 'Ready' && !quorate ? NO_QUORUM : each,
     ),
     drainedCondition({ spec, cluster, seesAllGuests, plan, activity }),
