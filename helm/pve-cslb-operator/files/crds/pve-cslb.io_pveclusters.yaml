@@ -854,7 +854,8 @@ spec:
                         maxLength: 20
                 incidents:
                   description: >-
-                    The guests that came to harm after they arrived on a node, within the last day.
+                    The guests that came to harm after they arrived on a node, within the last day
+                    unless they are `stranded`.
                     A node with one incident receives one guest at a time, until such a guest has
                     run for ten minutes. A node with two, or one that went down, receives none.
                   type: array
