@@ -46,7 +46,7 @@ export async function turnsOf(
  */
 async function surveyOf(
   node: string,
-  { action }: NodeMaintenanceSpec,
+  { action, clusterRef }: NodeMaintenanceSpec,
   cluster: LoadedCluster,
 ): Promise<NodeSurvey> {
   const [{ quorum, ceph, seesAllGuests, deniedPaths }, { haOnReboot, wouldStart, fitness }] =
@@ -68,5 +68,6 @@ async function surveyOf(
     foreignMigrations: [],
     missingPrivileges: [],
     program: 'kubectl cslb',
+    drainCommand: `kubectl cslb drain ${node} --cluster ${clusterRef.name}`,
   };
 }

@@ -63,6 +63,8 @@ export interface NodeSurvey extends GuestVisibility {
   readonly ownGuests?: readonly Guest[];
   /** The program that messages recommend. */
   readonly program: MaintenanceProgram;
+  /** The command that drains this node alone. */
+  readonly drainCommand: string;
 }
 
 /** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */

@@ -22,7 +22,6 @@ import { present } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { adviseOnBlock } from '../../policy/impasse/block-remedies.ts';
 import { lostTarget } from '../moves/failed-targets.ts';
-import type { MaintenanceProgram } from '../state/advice.ts';
 import { explainFailingMove, haStopCommand, namesNodeAlone } from '../state/maintenance-mode.ts';
 import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
 import { ignoring, tiesToBreak } from './tie-consent.ts';
@@ -51,7 +50,7 @@ export interface Stay {
 export interface FateScope extends ConsentScope {
   /** The nodes that the maintenance's own reboots have made worse. */
   readonly degradedNodes: readonly string[];
-  readonly program?: MaintenanceProgram;
+  readonly drainCommand: string;
 }
 
 /** @param skipped Why the plan does not move the guest. */
@@ -108,7 +107,7 @@ export function fateOf(
 
 /** Says why HA's maintenance mode keeps a guest on its node, if it does. */
 function stayInMaintenanceMode(guest: Guest, mobility: Mobility, scope: FateScope): Stay | undefined {
-  const { index, spec, program = 'cslb' } = scope;
+  const { index, spec, drainCommand } = scope;
   const node = index.node(guest.node);
   if (!node?.byRequest) return undefined;
   const { name, isHaMoving } = node;
@@ -119,7 +118,7 @@ function stayInMaintenanceMode(guest: Guest, mobility: Mobility, scope: FateScop
   const waitsForHa = stayFor(['Wait'], `HA first moves its own guests off ${name}, for its maintenance mode`);
   if (guest.ha && isHaMoving) return waitsForHa;
   if (!namesNodeAlone(spec, name)) {
-    const phrase = `only a maintenance of ${name} alone empties it in HA's maintenance mode, such as \`${program} drain ${name}\``;
+    const phrase = `only a maintenance of ${name} alone empties it in HA's maintenance mode, such as \`${drainCommand}\``;
     return stayFor(['ActOnGuests'], phrase);
   }
   if (node.availability !== 'Online') return isHaMoving ? waitsForHa : stayFor(['Wait'], node.detail);

@@ -108,7 +108,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     haOnReboot: survey.impact.haOnReboot,
     index: after,
     degradedNodes: survey.degradedNodes,
-    program: survey.program,
+    drainCommand: survey.drainCommand,
   };
   const skippedGuests = indexBy(plan.skipped, ({ vmid }) => vmid);
   const defaultSkip = {

@@ -208,6 +208,7 @@ export async function surveyNode(
       : [],
     othersNodes: peers.heldNodes(inventory),
     program: context.host.terms.program,
+    drainCommand: context.host.terms.drainCommand(node),
     foreignMigrations: foreignMigrations(entries, inventory.runningMigrations.filter(mayEnd)).map(
       ({ vmid, user }) => `${vmid} (${user})`,
     ),

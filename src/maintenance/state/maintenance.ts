@@ -26,6 +26,8 @@ export interface MaintenanceTerms {
   readonly retryCommand: string;
   /** A phrase that names the options which the user has to add to `retryCommand`, if there are any. */
   readonly retryOptions?: string | undefined;
+  /** Returns the command that drains a node of the same cluster. */
+  drainCommand(node: string): string;
   /** How messages name the settings that the maintenance inherits. */
   readonly settings?: Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> | undefined;
   /** Returns a sentence that says how to resume the suspended maintenance. A command that is stopped says that itself. */

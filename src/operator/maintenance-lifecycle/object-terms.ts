@@ -7,10 +7,12 @@ import { howToResume } from '../../resources/suspension-status.ts';
 
 /** Returns the kubectl commands that the messages of a NodeMaintenance recommend. */
 export function objectTerms(record: { readonly object: StoredMaintenance }): MaintenanceTerms {
-  const { metadata } = record.object;
+  const { metadata, spec } = record.object;
   return {
     program: 'kubectl cslb',
     retryCommand: retryCommand('nmaint', metadata),
+    drainCommand: (node) =>
+      `kubectl cslb drain ${node} --cluster ${spec.clusterRef.name} -n ${metadata.namespace}`,
     howToResume: () => howToResume(record.object),
     howToReturn: () => howToReturn(record.object),
     passCommand: (id) => passCommand(metadata, id),

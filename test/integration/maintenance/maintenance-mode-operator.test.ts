@@ -132,7 +132,9 @@ describe("the operator and a node in HA's maintenance mode", function () {
       await site.until(() => site.condition('Stalled') !== undefined);
       await site.pass(10);
       expect(site.guestsLeft()).to.deep.equal([301, 302]);
-      expect(site.maintenance().nodes?.at(-1)?.message).to.include('`kubectl cslb drain pve3`');
+      expect(site.maintenance().nodes?.at(-1)?.message).to.match(
+        /`kubectl cslb drain pve3 --cluster \S+ -n \S+`/,
+      );
     });
 
   it('does not reboot the node in a rolling reboot if the mode begins during its drain', async () => {

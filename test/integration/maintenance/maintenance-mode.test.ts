@@ -274,7 +274,7 @@ describe("cslb reboot of a node in HA's maintenance mode", () => {
     await lab.setMode(true);
     const { code, text } = await lab.cslb('reboot');
     expect([code, lab.guestsOn('pve3')]).to.deep.equal([BLOCKED, [301, 302]]);
-    expect(text).to.include('`cslb drain pve3`');
+    expect(text).to.match(/`cslb drain pve3 [^`…]*--proxmox-node [^`…]*`/);
   });
 
   it('does not shut down an HA guest that has no other node, because HA would hold up the shutdown', async () => {

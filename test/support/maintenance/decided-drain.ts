@@ -58,6 +58,7 @@ export function drainQuestion(
     foreignMigrations: [],
     missingPrivileges: [],
     program: 'kubectl cslb',
+    drainCommand: 'kubectl cslb drain pve1',
     seesAllGuests: true,
     wouldStart: [],
     ...traits.survey,

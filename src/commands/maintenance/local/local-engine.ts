@@ -92,6 +92,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
       terms: {
         program: 'cslb',
         ...retry,
+        drainCommand: (node) => run.commandFor(['drain', node]),
         settings: run.terms,
       },
       findOwnGuests: run.findOwnGuests,

@@ -242,7 +242,7 @@ function judge(kind: BlockKind, situation: Situation) {
   const fate = fateOf(
     subject,
     { block: kind, reason: '' },
-    { spec: SPEC, haOnReboot: 'Freeze', index, degradedNodes: [] },
+    { spec: SPEC, haOnReboot: 'Freeze', index, degradedNodes: [], drainCommand: 'drain' },
   );
   return { block, nature, fate: fate.kind };
 }

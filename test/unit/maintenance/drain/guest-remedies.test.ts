@@ -31,6 +31,7 @@ function fateIn(guest: Guest, { block = 'NoGain', cluster: changes, ...traits }:
     spec,
     haOnReboot: impact.haOnReboot,
     degradedNodes,
+    drainCommand: 'drain',
     index: indexCluster(cluster, settings),
   };
   const fate = fateOf(guest, { block, reason: 'as planned' }, scope);
@@ -199,7 +200,7 @@ describe('the reason of a guest that an exclusion keeps on its node', () => {
       ...settings,
       exclusions: { ...settings.exclusions, vmids: [101] },
     });
-    const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [] } as const;
+    const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [], drainCommand: 'drain' } as const;
     expect(fateOf(guest, { block: 'Excluded', reason: '' }, scope))
       .to.have.nested.property('stay.phrase')
       .that.includes(
@@ -216,7 +217,7 @@ describe('the reason of a guest that an exclusion keeps on its node', () => {
       const cluster = withRoom([9, 9], [guest]);
       const { spec, settings } = drainQuestion(cluster, {});
       const index = indexCluster(cluster, { ...settings, exclusions: { ...settings.exclusions, nodes } });
-      const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [] } as const;
+      const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [], drainCommand: 'drain' } as const;
       expect(fateOf(guest, { block: 'NodeExcluded', reason: '' }, scope)).to.nested.include({
         'stay.phrase': phrase,
       });

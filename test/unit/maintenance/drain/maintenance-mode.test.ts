@@ -52,6 +52,7 @@ function stayOf({
     haOnReboot: 'Freeze',
     index: indexCluster(model, optimize({ placement: { drainNodes: ['pve1'] } })),
     degradedNodes: [],
+    drainCommand: 'cslb drain pve1',
   } as const;
   const fate = fateOf(subject, { block: 'Locked', reason: SKIPPED }, scope);
   return fate.kind === 'Stays' ? `${fate.stay.remedies.join()}: ${fate.stay.phrase}` : fate.kind;

@@ -47,7 +47,7 @@ describe("a maintenance's Ready condition", () => {
     ['Drained', 'No guest has to leave pve1 any more.'],
   ] as const)
     it(`says "${message}" while the node in progress is ${state}`, () => {
-      const terms = { program: 'kubectl cslb', retryCommand: 'retry' } as const;
+      const terms = { program: 'kubectl cslb', retryCommand: 'retry', drainCommand: () => 'drain' } as const;
       const status = { node: 'pve1', nodes: [{ name: 'pve1', state, since: '2026-01-01T00:00:00Z' }] };
       const { conditions } = summarizeStatus(
         { spec: demoMaintenance({}).spec, terms },

@@ -23,7 +23,11 @@ const reset = (changes: object = {}) => entry({ defect: { kind: 'Reset' }, ...ch
 describe('whyDefective before the turn of pve3', () => {
   const spec = { nodesThatMayBeDegraded: ['old*'] } as unknown as NodeMaintenanceSpec;
   const why = (nodes: readonly MaintainedNode[]) =>
-    whyDefective({ spec, status: { nodes } }, { program: 'cslb', retryCommand: 'retry' }, 'pve3');
+    whyDefective(
+      { spec, status: { nodes } },
+      { program: 'cslb', retryCommand: 'retry', drainCommand: () => 'drain' },
+      'pve3',
+    );
 
   for (const [title, each] of [
     ['a node without a defect', entry()],
