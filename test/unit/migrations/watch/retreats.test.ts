@@ -280,6 +280,14 @@ describe('a node that has stranded a container, because the token may not start 
     expect([reasonAt(90, record), record.harmedGuests]).to.deep.equal([undefined, []]);
   });
 
+  it('stays closed for the usual day after an acceptance for a stalled maintenance, although the container has left it', () => {
+    const record = withAcceptance({ ...RECORD, harmedGuests: [MOVED_GUEST] }, msAt(60), msAt(90), true);
+    expect(record.incidents).to.deep.equal([FAILURE]);
+    expect(record.harmedGuests).to.deep.equal([{ ...MOVED_GUEST, acceptedTime: timeAt(90) }]);
+    expect(reasonAt(90, record)).to.contain('receives no guests for up to a day');
+    expect(reasonAt(WEEK, { incidents: record.incidents ?? [] })).to.equal(undefined);
+  });
+
   it('stays closed for the usual day after an acceptance while the container is still down there', () => {
     const record = withAcceptance({ ...RECORD, harmedGuests: [DOWN_GUEST] }, msAt(60), msAt(90));
     expect(record.incidents).to.deep.equal([FAILURE]);
