@@ -864,7 +864,7 @@ spec:
                           message:
                             description: The guests or nodes, and the cause.
                             type: string
-                            maxLength: 400
+                            maxLength: 640
                           vmids:
                             description: The guests to add to `spec.guestsThatMayShutDown`, if that removes it.
                             type: array

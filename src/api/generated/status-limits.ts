@@ -59,7 +59,7 @@ export const MAINTENANCE_LIMITS = {
   'nodes[].message': 512,
   'preview.advice.message': 1400,
   'preview.blockers': 20,
-  'preview.blockers[].message': 400,
+  'preview.blockers[].message': 640,
   'preview.blockers[].vmids': 32,
   'places.guests': 98,
   'preview.guests': 100,

@@ -36,6 +36,14 @@ export interface LeavingGuest {
   readonly why: StayReason | undefined;
 }
 
+/** A longer list would push the command that follows it out of a node's message. */
+const MAX_LIST_LENGTH = 240;
+
+function listGuests(names: readonly string[]): string {
+  const list = abbreviateList(names);
+  return list.length > MAX_LIST_LENGTH ? abbreviateList(names, 2) : list;
+}
+
 /** Returns what keeps guests on the node, or undefined if all can leave. */
 export function stuckGuests(
   node: string,
@@ -49,7 +57,7 @@ export function stuckGuests(
   const [firstGuest] = blockedGuests;
   if (!firstGuest) return undefined;
   const names = [...Map.groupBy(blockedGuests, ({ why }) => why.message)].map(
-    ([cause, some]) => `${abbreviateList(some.map(vmidAndName))} (${cause})`,
+    ([cause, some]) => `${listGuests(some.map(vmidAndName))} (${cause})`,
   );
   const remedies = unique(blockedGuests.flatMap(({ why }) => (why.stalled && why.remedies) || []));
   const { reason, stalled } = firstGuest.why;

@@ -1,4 +1,7 @@
 // @extended: It drains and reboots simulated nodes.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { commandsIn, homeOnly, MIGRATE, withHomes } from '../../support/maintenance/ha-lab.ts';
 import { BLOCKED, using } from '../../support/maintenance/ha-sites.ts';
@@ -275,6 +278,19 @@ describe("cslb reboot of a node in HA's maintenance mode", () => {
     const { code, text } = await lab.cslb('reboot');
     expect([code, lab.guestsOn('pve3')]).to.deep.equal([BLOCKED, [301, 302]]);
     expect(text).to.match(/`cslb drain pve3 [^`…]*--proxmox-node [^`…]*`/);
+  });
+
+  it('names the whole drain in its preview, although the state file has a long path', async () => {
+    const lab = await openModeLab();
+    await lab.setMode(true);
+    const folder = mkdtempSync(join(tmpdir(), 'a-long-path-'.repeat(14)));
+    try {
+      const state = join(folder, 'state.json');
+      const { text } = await lab.cslb(`reboot --dry-run --state ${state}`);
+      expect(text).to.match(/`cslb drain pve3 [^`…]*state\.json[^`…]*`/);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it('does not shut down an HA guest that has no other node, because HA would hold up the shutdown', async () => {

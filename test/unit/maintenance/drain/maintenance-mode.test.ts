@@ -1,10 +1,13 @@
 import { expect } from 'chai';
 import type { NodeMaintenanceSpec } from '../../../../src/api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../../../src/api/generated/status-limits.ts';
+import { describeWait } from '../../../../src/api/wait.ts';
 import type { ClusterNode, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { withNodesInMode } from '../../../../src/balancing/model/maintenance-mode.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { fateOf } from '../../../../src/maintenance/drain/guest-fate.ts';
+import { stuckGuests } from '../../../../src/maintenance/state/stuck-guests.ts';
 import {
   absentNode,
   cluster,
@@ -117,6 +120,22 @@ describe("a guest that a drain leaves on a node in HA's maintenance mode", () =>
     ],
   ] as const)
     it(title, () => expect(stayOf(situation)).to.match(expected));
+});
+
+describe("the message of a node that HA's maintenance mode keeps from a rolling reboot", () => {
+  it('has room for the command that drains the node, although its guests have long names', () => {
+    const why = {
+      reason: 'GuestsLeft',
+      message: stayOf({ nodes: ['*'] }),
+      stalled: true,
+      remedies: [],
+    } as const;
+    const guests = [1, 2, 3, 4, 5, 6].map((at) => ({ vmid: 100_000_000 + at, name: 'a'.repeat(63), why }));
+    const wait = stuckGuests('pve1', guests, 'cslb') ?? expect.fail();
+    expect(describeWait(wait).slice(0, MAINTENANCE_LIMITS['nodes[].message'])).to.include(
+      '`cslb drain pve1`',
+    );
+  });
 });
 
 describe("a maintenance of a node in HA's maintenance mode", () => {
