@@ -76,7 +76,7 @@ export const operator: Command = {
 async function runOperator(
   flags: OperatorFlags,
   kubeConfig: KubeConnection,
-  logger: Logger,
+  jsonLogger: Logger,
   io: CommandIo,
   ended: AbortSignal,
 ): Promise<void> {
@@ -99,6 +99,7 @@ async function runOperator(
     bootTimeOf: (cluster, node) => operator.bootTimeOf(cluster, node),
     unsavedCheckpoints: () => operator.unsavedCheckpoints(),
   });
+  const logger = metrics.withBugCounter(jsonLogger);
   const access = { userAgent: 'pve-cslb-operator', requestTimeoutMs: API_TIMEOUT_MS, clock, logger };
   const client = createApiClient({ kubeConfig, ...access, observer: metrics.kubernetesClient });
   const elector =

@@ -25,16 +25,17 @@ export function logIfUnexpected(logger: Logger, error: unknown): void {
   if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
 }
 
-/** Returns a logger that also calls `onBug` for each error line with the field `err`. Only a bug is logged with that field. */
-export function withBugListener(logger: Logger, onBug: () => void): Logger {
+/** Returns a logger that also passes the fields of each bug to `onBug`. Only a bug is logged as an error with the field `err`. */
+export function withBugListener(logger: Logger, onBug: (fields: object) => void): Logger {
   return {
     debug: (fields, message) => logger.debug(fields, message),
     info: (fields, message) => logger.info(fields, message),
     warn: (fields, message) => logger.warn(fields, message),
     error(fields, message) {
-      if ('err' in fields) onBug();
+      if ('err' in fields) onBug(fields);
       logger.error(fields, message);
     },
-    child: (bindings) => withBugListener(logger.child(bindings), onBug),
+    child: (bindings) =>
+      withBugListener(logger.child(bindings), (fields) => onBug({ ...bindings, ...fields })),
   };
 }

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { findCondition } from '../../src/api/condition-updates.ts';
 import { OperatorError } from '../../src/lib/errors.ts';
 import { createRandom } from '../../src/lib/random.ts';
+import { formatTime } from '../../src/lib/timestamp.ts';
 import type { OperatorOptions } from '../../src/operator/controllers/shared/services.ts';
 import { createOperatorMetrics } from '../../src/operator/metrics/operator-metrics.ts';
 import { blockingPlanner } from '../../src/plan-worker/planner.ts';
@@ -16,6 +17,7 @@ import { putSiteObjects, startSiteOperator } from '../support/soak/sites/site-op
 type Fault = (options: OperatorOptions, site: SiteWithPast) => Partial<OperatorOptions>;
 
 const BUG = new TypeError("Cannot read properties of undefined (reading 'vmid')");
+const OUTAGE = new OperatorError('ServerError', 'Proxmox is broken');
 const DRAIN = { action: 'Drain', nodes: ['pve3'] };
 
 function inProxmox(
@@ -33,10 +35,10 @@ function inProxmox(
 }
 
 /** Runs the whole operator with a fault, and returns the controllers that have counted a bug, and the messages of `Ready`. */
-async function runWith(fault: Fault, maintenance?: object) {
+async function runWith(fault: Fault, maintenance?: object, minutes = 8) {
   const site = await startSite(ordinaryCluster([vm(100, 'pve1', 8), vm(200, 'pve2', 8), vm(300, 'pve3', 1)]));
   const { api, proxmox, clock } = site;
-  const { registry, observers } = createOperatorMetrics({
+  const { registry, observers, withBugCounter } = createOperatorMetrics({
     ...{ version: '0', clock, eventLoopLagMs: () => 0, lease: undefined, apiServer: 'host' },
     ...{ policies: () => [], clusters: () => [], maintenances: () => [] },
   });
@@ -52,10 +54,11 @@ async function runWith(fault: Fault, maintenance?: object) {
     (options) => ({
       ...options,
       observers,
+      logger: withBugCounter(options.logger),
       ...fault(options, site),
     }),
   );
-  await site.pass(8);
+  await site.pass(minutes);
   operator.kill();
   const counter = await registry.getSingleMetric('controller_runtime_reconcile_panics_total')?.get();
   const ready = (kind: string) =>
@@ -92,10 +95,47 @@ describe('the counter behind the alert PveCslbPanic', () => {
     expect(counted).to.include('kubernetesnodes');
   });
 
-  it('stays at zero while Proxmox fails, and the work then resumes by itself', async () => {
-    const { counted, ready } = await runWith(
-      inProxmox('readInventory', new OperatorError('ServerError', 'Proxmox is broken')),
+  it('rises for a bug in the writer of GuestReports, which runs outside the reconciles', async () => {
+    const { counted } = await runWith(({ client }) => ({
+      client: {
+        ...client,
+        list: (kind, ...args) =>
+          kind.kind === 'GuestReport' ? Promise.reject(BUG) : client.list(kind, ...args),
+      },
+    }));
+    expect(counted).to.deep.equal(['balancepolicy']);
+  });
+
+  it("rises for a bug in a deleted maintenance's cleanup that has long been failing", async () => {
+    const failCleanup: Fault = (options, site) => {
+      const { api, clock } = site;
+      const bugTime = clock.now() + 55 * 60_000;
+      const deleteOnceHolding = () => {
+        const [maintenance] = api.all<StoredMaintenance>('NodeMaintenance');
+        if (!maintenance?.status?.hold) return false;
+        const { metadata } = maintenance;
+        if (metadata.deletionTimestamp) return true;
+        api.put({ ...maintenance, metadata: { ...metadata, deletionTimestamp: formatTime(clock.now()) } });
+        return false;
+      };
+      const isOutage = () => deleteOnceHolding() && clock.now() < bugTime;
+      const outage = inProxmox('readRebootLock', OUTAGE, isOutage)(options, site);
+      return inProxmox(
+        'releaseRebootLock',
+        BUG,
+        () => clock.now() >= bugTime,
+      )({ ...options, ...outage }, site);
+    };
+    const { counted } = await runWith(
+      failCleanup,
+      { action: 'Reboot', nodes: ['pve3'], onlyIf: 'Always' },
+      65,
     );
+    expect(counted).to.deep.equal(['nodemaintenance']);
+  });
+
+  it('stays at zero while Proxmox fails, and the work then resumes by itself', async () => {
+    const { counted, ready } = await runWith(inProxmox('readInventory', OUTAGE));
     expect(counted).to.deep.equal([]);
     expect(ready('BalancePolicy')).to.include('resumes by itself');
   });

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type Timeout, whenAborted, withTimeout } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
-import { type Logger, withBugListener } from '../../lib/logger.ts';
+import type { Logger } from '../../lib/logger.ts';
 import { parseKey } from '../client/kubernetes-object.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -57,13 +57,12 @@ export interface Deadline {
 
 /**
  * Why a reconcile failed:
- * - `Failed`: a network or server error.
+ * - `Failed`: a network or server error, or a bug.
  * - `Stalled`: a user must act.
  * - `Conflict`: another client changed or deleted the object first.
  * - `CutShort`: the operator is shutting down.
- * - `Unforeseen`: a bug.
  */
-export type ReconcileFailure = 'Failed' | 'Stalled' | 'Conflict' | 'CutShort' | 'Unforeseen';
+export type ReconcileFailure = 'Failed' | 'Stalled' | 'Conflict' | 'CutShort';
 
 export interface ControllerOptions {
   readonly name: string;
@@ -118,12 +117,7 @@ async function reconcileOnce(
   timeout: Timeout,
 ): Promise<ReconcileResult> {
   const { name, queue, clock, signal: stopSignal, observer } = options;
-  const bindings = { controller: name, object: parseKey(key), reconcileID: randomUUID() };
-  // A bug counts even if the reconciler has caught it, and has stored it in the status or has gone on.
-  let hasBug = false;
-  const logger = withBugListener(options.logger.child(bindings), () => {
-    hasBug = true;
-  });
+  const logger = options.logger.child({ controller: name, object: parseKey(key), reconcileID: randomUUID() });
   const startedAt = clock.monotonic();
   observer?.reconcileStarted({ controller: name, key });
   const { result, timedOut } = await withTimeout(timeout, stopSignal, async (signal) => {
@@ -133,8 +127,7 @@ async function reconcileOnce(
       .catch((error: unknown): ReconcileResult => ({ kind: 'Retry', error }));
     return { result, timedOut: signal.reason === timeout.reason };
   });
-  const reportedFailure = failureOf(result, logger, queue.retries(key), stopSignal);
-  const failure = hasBug ? 'Unforeseen' : reportedFailure;
+  const failure = failureOf(result, logger, queue.retries(key), stopSignal);
   const milliseconds = clock.monotonic() - startedAt;
   if (timedOut) logger.warn({ milliseconds: Math.round(milliseconds) }, 'Reconcile timed out');
   observer?.reconcileEnded({ controller: name, key, result: result.kind, failure, milliseconds, timedOut });
@@ -167,7 +160,7 @@ function failureOf(
   }
   // Any other error is a bug, so log its stack.
   logger.error({ err: error, retries }, 'Reconcile failed unexpectedly, trying again');
-  return 'Unforeseen';
+  return 'Failed';
 }
 
 function requeue(queue: WorkQueue, key: string, result: ReconcileResult): void {

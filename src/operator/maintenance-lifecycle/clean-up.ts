@@ -2,6 +2,7 @@ import { describeWait, type Wait } from '../../api/wait.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { logIfUnexpected } from '../../lib/logger.ts';
 import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
@@ -84,6 +85,7 @@ export async function cleanUp(context: ObjectContext, ending: Ending): Promise<C
     return cleanup;
   } catch (error) {
     if (isOperatorError(error, 'Conflict')) throw error;
+    if (!context.signal.aborted) logIfUnexpected(context.logger, error);
     const cleanup = await withoutProxmox(asSentence(messageOf(error)), false);
     return cleanup.kind === 'Blocked' ? { ...cleanup, error } : cleanup;
   } finally {

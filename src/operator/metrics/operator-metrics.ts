@@ -8,7 +8,7 @@ import { registerMigrationMetrics } from './migration-metrics.ts';
 import { registerProcessMetrics } from './process-metrics.ts';
 import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
 import { registerGauges, registerStatusGauges } from './read-gauge.ts';
-import { registerReconcileMetrics } from './reconcile-metrics.ts';
+import { registerBugCounter, registerReconcileMetrics } from './reconcile-metrics.ts';
 import {
   type BootTimeOf,
   clusterGauges,
@@ -57,6 +57,7 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
     },
   });
   const controllers = registerReconcileMetrics(registry, CONTROLLERS, KIND_CONTROLLERS, WORKERS);
+  const withBugCounter = registerBugCounter(registry, CONTROLLERS);
   const queue = registerWorkQueueMetrics(registry, KIND_CONTROLLERS, clock);
   const leader = registerLeaderMetrics(registry, options.lease);
   const kubernetesClient = registerKubernetesClientMetrics(registry, options.apiServer);
@@ -80,6 +81,7 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
      */
     detailed,
     observers: { controllers, queue, migrations } satisfies OperatorObservers,
+    withBugCounter,
     leader,
     kubernetesClient,
     proxmoxClient,

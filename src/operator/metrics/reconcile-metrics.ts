@@ -1,5 +1,6 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { ControllerObserver, EndedReconcile } from '../../kubernetes/runtime/controller.ts';
+import { type Logger, withBugListener } from '../../lib/logger.ts';
 
 /** The duration buckets of controller-runtime, in seconds. */
 const BUCKETS = [
@@ -19,10 +20,6 @@ const FAILURES: Readonly<
   controller_runtime_terminal_reconcile_errors_total: [
     'How many reconciles have failed for a reason that only a person can fix.',
     ({ failure }) => failure === 'Stalled',
-  ],
-  controller_runtime_reconcile_panics_total: [
-    'How many reconciles have failed with an unexpected error, which is a bug.',
-    ({ failure }) => failure === 'Unforeseen',
   ],
   controller_runtime_reconcile_timeouts_total: [
     'How many reconciles the operator has aborted because they took too long, for example on a very slow cluster.',
@@ -86,6 +83,19 @@ export function registerReconcileMetrics(
       for (const { counter, counts } of failures) if (counts(ended)) counter.inc({ controller });
     },
   };
+}
+
+/** Registers the counter of bugs. Returns a function that makes a logger count each bug that it logs. */
+export function registerBugCounter(registry: Registry, controllers: readonly string[]) {
+  const counter = new Counter({
+    name: 'controller_runtime_reconcile_panics_total',
+    help: 'How many unexpected errors, which are bugs, were logged. Those of background work count for balancepolicy.',
+    labelNames: ['controller'],
+    registers: [registry],
+  });
+  for (const controller of controllers) counter.inc({ controller }, 0);
+  const count = ({ controller = 'balancepolicy' }: { controller?: string }) => counter.inc({ controller });
+  return (logger: Logger) => withBugListener(logger, count);
 }
 
 function resultOf({ result, failure }: EndedReconcile): (typeof RESULTS)[number] {

@@ -170,7 +170,7 @@ describe('runController', () => {
       'Retry Failed',
       'Retry Conflict',
       'Retry Failed',
-      'Retry Unforeseen',
+      'Retry Failed',
     ]);
   });
 

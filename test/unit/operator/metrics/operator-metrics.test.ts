@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { createWorkQueue } from '../../../../src/kubernetes/runtime/work-queue.ts';
+import { silentLogger } from '../../../../src/lib/logger.ts';
 import {
   createOperatorMetrics,
   type OperatorMetrics,
@@ -298,7 +299,7 @@ describe('the metrics', () => {
     expect(await sampleOf(`controller_runtime_active_workers${C}`)).to.equal(1);
     const end = (
       kind: 'Done' | 'RequeueAfter' | 'Retry',
-      failure?: 'Failed' | 'Stalled' | 'Conflict' | 'CutShort' | 'Unforeseen',
+      failure?: 'Failed' | 'Stalled' | 'Conflict' | 'CutShort',
       timedOut = false,
     ) => controllers.reconcileEnded({ ...reconcile, result: kind, failure, milliseconds: 500, timedOut });
     end('Done');
@@ -308,7 +309,8 @@ describe('the metrics', () => {
     end('Retry', 'Failed', true);
     end('Retry', 'Conflict');
     end('Retry', 'CutShort');
-    end('Retry', 'Unforeseen');
+    end('Retry', 'Failed');
+    metrics.withBugCounter(silentLogger).child(reconcile).error({ err: new TypeError() }, 'A bug');
     expect([await result('success'), await result('requeue_after')]).to.deep.equal([1, 1]);
     expect([await result('error'), await result('requeue')]).to.deep.equal([3, 2]);
     expect(await sampleOf(`controller_runtime_reconcile_errors_total${C}`)).to.equal(3);
