@@ -103,7 +103,7 @@ for (const release of readReleases()) {
       (situation) => withFullHistory(situation, release.crds),
     );
 
-    given('approved', 'executes a plan that was approved before', async (before) => {
+    given('approved', 'executes a plan that was approved before @extended', async (before) => {
       await world.pass(10 * MINUTE, hasMade(movesOf(before)));
 
       expect(world.tasks()).to.deep.equal(movesOf(before)).and.not.deep.equal([]);

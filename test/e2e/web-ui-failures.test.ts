@@ -131,7 +131,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(await tab.getByRole('progressbar').count()).to.equal(0);
   });
 
-  it('withdraws a positive failover verdict as soon as a node is lost @core', async () => {
+  it('withdraws a positive failover verdict as soon as a node is lost', async () => {
     const conditions = [condition('SurvivesNodeLoss', 'True', 'RoomForFailures')];
     await open(policyWith({ conditions }, placement({ failures: 1 })));
     await sees('Survives a node loss: yes.');

@@ -6,10 +6,7 @@ import type { Reason } from '../../src/api/reasons.ts';
 import { ADVICE_BY_REASON } from '../support/advice/reason-table.ts';
 
 /** The reasons whose first situation `npm test` runs. They are cheap, and users meet them most. */
-const CORE_REASONS: readonly Reason[] = [
-  ...(['Suspended', 'DryRun', 'AwaitingApproval', 'OutsideWindow'] as const),
-  ...(['Forbidden', 'GuestsLeft'] as const),
-];
+const CORE_REASONS: readonly Reason[] = ['Suspended', 'AwaitingApproval', 'GuestsLeft'];
 
 describe('followed advice', () => {
   let folder = '';

@@ -48,7 +48,7 @@ describe('a guest whose local volume another guest uses', () => {
     open([owner, kind(101, 'pve1', 6, { ...FIXED, ...traits }), vm(102, 'pve1', 6, FIXED)]);
 
   const BORROWERS: Readonly<Record<string, readonly [GuestDocument, Traits, typeof vm?]>> = {
-    'a container mounts it by its ID @core': [SUBVOLUME, { config: MOUNT }],
+    'a container mounts it by its ID': [SUBVOLUME, { config: MOUNT }],
     'a stopped container mounts it': [SUBVOLUME, { config: MOUNT, status: 'stopped' }],
     'a template mounts it': [SUBVOLUME, { config: MOUNT, template: true }],
     'a container will mount it at its next start': [SUBVOLUME, { pending: MOUNT }],

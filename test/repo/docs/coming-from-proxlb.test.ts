@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';

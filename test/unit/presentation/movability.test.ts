@@ -99,7 +99,7 @@ describe('what can move, according to the operator', () => {
     );
   });
 
-  it('names the missing target as a condition while failed migrations keep guests off the only target', async () => {
+  it('names the missing target as a condition while failed migrations keep guests off the only target @extended', async () => {
     const world = await worldWith(0, ({ proxmox }) => {
       for (const guest of proxmox.guests.values()) {
         Object.assign(guest, { node: 'pve1' });

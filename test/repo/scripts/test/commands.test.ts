@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { meaningOf } from '../../../../src/api/block-reasons.ts';
 import type { BalancePolicyStatus, BlockedEntry } from '../../../../src/api/generated/balance-policy.ts';

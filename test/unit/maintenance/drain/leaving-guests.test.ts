@@ -9,7 +9,7 @@ import {
 import { guestsOn, maintainedNode, rebooted } from '../../../support/policies/maintenance-assertions.ts';
 
 describe('a guest that is on its way to an already drained node', () => {
-  it('puts the node back into Draining, and is moved away again before the reboot', async () => {
+  it('puts the node back into Draining, and is moved away again before the reboot @extended', async () => {
     const world = outdatedWorld();
     world.maintain({ nodes: ['pve1'] });
     await runUntil(world, 'Drained');

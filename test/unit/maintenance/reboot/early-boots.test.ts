@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';

@@ -30,7 +30,7 @@ function hideCeph({ proxmox }: PolicyWorld): void {
 }
 
 describe('a maintenance', () => {
-  it('notes a guest that appears just before the reboot request, and starts that guest after the reboot', async () => {
+  it('notes a guest that appears just before the reboot request, and starts that guest after the reboot @extended', async () => {
     const world = boundWorld();
     afterIntent(world, () => addManualGuest(world, 902));
     world.maintain(PVE1);
@@ -66,7 +66,7 @@ describe('a maintenance', () => {
     });
   }
 
-  it('completes even if a failed preflight check has left the lock announcing a reboot that was never requested', async () => {
+  it('completes even if a failed preflight check has left the lock announcing a reboot that was never requested @extended', async () => {
     const world = boundWorld();
     const { proxmox } = world;
     proxmox.onCall = () => {
@@ -91,7 +91,7 @@ describe('a maintenance', () => {
     expect(world.proxmox.power.requests).to.deep.equal([]);
   });
 
-  it('does not continue a drain after a suspension if Ceph has become unreadable meanwhile', async () => {
+  it('does not continue a drain after a suspension if Ceph has become unreadable meanwhile @extended', async () => {
     const world = outdatedWorld(4);
     world.maintain(PVE1);
     await runUntil(world, 'Draining');

@@ -38,7 +38,7 @@ describe('a request to reboot a node', () => {
     expectNoHarm(world);
   });
 
-  it('is given up, and the node is marked Failed, after three requests are lost', async () => {
+  it('is given up, and the node is marked Failed, after three requests are lost @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'rebootNode') world.proxmox.power.faults.set('pve3', 'LostBefore');
@@ -93,7 +93,7 @@ describe('a node whose reboot fails', () => {
     expectNoHarm(world);
   });
 
-  it('still gets its guests started and completes if it boots after timeouts.reboot', async () => {
+  it('still gets its guests started and completes if it boots after timeouts.reboot @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(900, 'pve3');
     world.proxmox.withLocalDisks.add(900);
@@ -141,7 +141,7 @@ describe('a Proxmox error that is too long for the status', () => {
     expectNoHarm(world);
   });
 
-  it("is shortened to fit when a guest's start fails or is refused", async () => {
+  it("is shortened to fit when a guest's start fails or is refused @extended", async () => {
     for (const isAllowed of [true, false]) {
       const world = createPolicyWorld();
       world.proxmox.addGuest(900, 'pve3');
@@ -194,7 +194,7 @@ describe('a reboot in progress', () => {
 });
 
 describe('when a user empties status.migrations, a maintenance', () => {
-  it('still follows the running migrations, and records them in its history', async () => {
+  it('still follows the running migrations, and records them in its history @extended', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     const isMigrating = () => (world.maintenance().status?.migrations ?? []).length > 0;

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { runBadDayCommand } from '../../../../scripts/demo/bad-day.ts';
 import { readScenario } from '../../../../scripts/demo/simulated-cluster.ts';

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { callsUpTo } from '../../../../support/policies/killable-calls.ts';
 import {
   expectConsistentRecord,
   history,
@@ -7,6 +8,7 @@ import {
   messageOf,
 } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
+import { sampled } from '../../../../support/properties/searches.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -25,13 +27,13 @@ async function undisturbed() {
   const balanced = await runToTheEnd(world);
   expect(balanced).to.equal(true);
   expectConsistentRecord(world);
-  return { calls: world.ioCalls, tasks: world.proxmox.tasks.length };
+  return { calls: world.ioCalls, writes: world.ioWrites, tasks: world.proxmox.tasks.length };
 }
 
 describe('an operator that is interrupted while it balances', () => {
-  it('neither loses nor repeats a migration if it is killed after any one call', async () => {
-    const { calls } = await undisturbed();
-    for (let at = 1; at <= calls; at += 1) {
+  it('neither loses nor repeats a migration if it is killed after any one call @sampled', async () => {
+    const { calls, writes } = await undisturbed();
+    for (const at of sampled(callsUpTo(calls), (call) => writes.has(call) || call % 10 === 0)) {
       const world = begin();
       world.crashAt({ at, when: 'After' });
       const balanced = await runToTheEnd(world);

@@ -128,7 +128,7 @@ function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
 describe('a policy with the strategy Optimize', () => {
   for (const [numRuns, tier] of [
     [2, ''],
-    [4, ' @extended'],
+    [4, ' @search'],
   ] as const) {
     it(`respects rules, drained nodes and capacity at every migrate request, and comes to rest, whichever migrations fail: ${numRuns} clusters${tier}`, async () => {
       let moves = 0;
