@@ -67,7 +67,7 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
     expect(vmidsOf(added)).to.deep.equal([100]);
   });
 
-  it('names a change of maxMigrations, although the same guests move in the end', async () => {
+  it('names a change of maxMigrations, although the same guests move in the end @extended', async () => {
     const flags = ['--compare', policy({ maxMigrations: 1 })];
 
     expect(await printed({}, ...flags)).to.include('maxMigrations 1 becomes 5');
@@ -148,7 +148,7 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
     ['a closed window', { mode: 'Automatic', windows: CLOSED }],
     ['an open window', { mode: 'Automatic', windows: ALWAYS_OPEN }],
   ] as const) {
-    it(`adds and removes no migration for ${change}`, async () => {
+    it(`adds and removes no migration for ${change} @extended`, async () => {
       const same = { added: [], removed: [], unchanged: 4 };
 
       expect(await compared({ mode: 'Automatic' }, spec)).to.deep.equal(same);

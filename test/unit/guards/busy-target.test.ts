@@ -29,7 +29,7 @@ describe('a run whose targets become busy during its first migration', () => {
     return { ...balancer, load, migrations, dropped };
   }
 
-  it('waits out one burst after each migration if it is approved, and says so', async () => {
+  it('waits out one burst after each migration if it is approved, and says so @extended', async () => {
     const { run, load, migrations, dropped, status } = await start('Approve');
     for (let started = 1; started < migrations.length; started += 1) {
       load.isBusy = true;
@@ -45,7 +45,7 @@ describe('a run whose targets become busy during its first migration', () => {
     ['Approve', 'after five minutes', 480],
     ['Automatic', 'at once', 120],
   ] as const) {
-    it(`drops the other migrations ${when} in the mode ${mode}`, async () => {
+    it(`drops the other migrations ${when} in the mode ${mode} @extended`, async () => {
       const { run, migrations, dropped } = await start(mode);
       expect(await run(seconds)).to.have.length(1);
       expect(dropped())

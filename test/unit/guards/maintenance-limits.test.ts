@@ -127,7 +127,7 @@ function expectRequests(requests: readonly string[], expected: Requests): void {
 
 describe('the settings of the migrations of a maintenance', () => {
   for (const [field, { migration, before, after, ...drain }] of Object.entries(EFFECTS)) {
-    it(`migration.${field} changes the requests if the maintenance sets it`, async () => {
+    it(`migration.${field} changes the requests if the maintenance sets it @extended`, async () => {
       expectRequests(await requestsOfDrain(drain), before);
       expectRequests(await requestsOfDrain({ ...drain, spec: { migration } }), after);
     });

@@ -106,7 +106,7 @@ describe('a plan that awaits approval', () => {
     expect(await run(60)).to.deep.equal(BOTH);
   });
 
-  it('is withdrawn once the cluster has been balanced for five minutes', async () => {
+  it('is withdrawn once the cluster has been balanced for five minutes @extended', async () => {
     const { proxmox, run, status } = byOperator({ mode: 'Approve', interval: '10s' });
     await run(1);
     expect(status().activity).to.equal('AwaitingApproval');

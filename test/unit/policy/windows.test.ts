@@ -102,7 +102,7 @@ describe('windows', () => {
     expect(stateAt('2026-07-01T19:59:59.500Z', daily)).to.equal('Open until 2026-07-02T02:00:00.000Z');
   });
 
-  it('are the same whatever was asked before, even if the clock is set back', () => {
+  it('are the same whatever was asked before, even if the clock is set back @extended', () => {
     const schedules = ['0 22 * * *', '30 2 * * *', '0 */2 * * *', '15 1,2 * * *', '* * * * *', '0 4 * * 0#1'];
     const DAY = 24 * HOUR;
     fc.assert(

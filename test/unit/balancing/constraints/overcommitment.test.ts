@@ -64,7 +64,7 @@ describe('the memory that guests are configured with', () => {
     expect(planned(1.1).migrations).to.have.length.above(0);
   });
 
-  it('may reach the overcommit ratio of the most overcommitted node on every node', () => {
+  it('may reach the overcommit ratio of the most overcommitted node on every node @extended', () => {
     const guests = [...AFTER_A_START, grown(305, 'pve3', 1, 30, { lock: 'backup' })];
 
     expect(targetsOf(guests, { memoryOvercommitRatio: 1 })).to.satisfy((targets: readonly string[]) =>
@@ -84,12 +84,12 @@ describe('the memory that guests are configured with', () => {
       ['Cslb', settings({ placement })],
       ['Optimize', optimize({ placement })],
     ] as const) {
-      it(`does not keep ${strategy} from balancing guests that have run for a day`, () => {
+      it(`does not keep ${strategy} from balancing guests that have run for a day @extended`, () => {
         const { migrations } = makePlan(loaded(THREE, overcommitted(DAY_SECONDS)), wanted);
         expect(migrations.map(({ source }) => source)).to.include('pve1');
       });
 
-      it(`counts what guests of a node that has just rebooted will use, with ${strategy}`, () => {
+      it(`counts what guests of a node that has just rebooted will use, with ${strategy} @extended`, () => {
         const guests = overcommitted(DAY_SECONDS).map((guest) =>
           guest.node === 'pve2' ? { ...guest, uptimeSeconds: 600 } : guest,
         );

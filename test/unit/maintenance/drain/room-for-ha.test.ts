@@ -318,7 +318,7 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
     return size === undefined || haveRoom(rest, one - size, other) || haveRoom(rest, one, other - size);
   }
 
-  it('shuts down no container in 40 drawn clusters in which all guests have room', async () => {
+  it('shuts down no container in 40 drawn clusters in which all guests have room @extended', async () => {
     const { pick, between } = createDice(createRandom(1));
     for (let found = 0; found < 40;) {
       const sizes = Array.from({ length: pick([2, 3, 4, 5]) }, () => between(3, 18));

@@ -13,7 +13,7 @@ import {
 import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
 
 describe('cslb reboot --end --return', () => {
-  it('brings the guests home although the reboot had --no-return', async () => {
+  it('brings the guests home although the reboot had --no-return @extended', async () => {
     const reboot = killableReboot();
     const hasReturned = () => reboot.proxmox.guests.get(302)?.node === 'pve5';
     await reboot.run({ 'before-reboot': 'fail', 'no-return': true });
@@ -254,7 +254,7 @@ describe('the action Return', () => {
     expect(await site.complete()).to.be.within(20, 23);
   });
 
-  it('waits for a locked guest for timeouts.drain after the last arrival', async () => {
+  it('waits for a locked guest for timeouts.drain after the last arrival @extended', async () => {
     const site = returnWorld('Return', { status: { homes: [{ node: 'pve1', guests: [100, 101] }] } });
     site.proxmox.addGuest(101, 'pve3');
     site.proxmox.aheadMs = 0;

@@ -153,7 +153,7 @@ describe("guests that were migrated away for a node's reboot", () => {
 });
 
 describe('guests that a drain has moved', () => {
-  it('return once its action is Return, and not before @core', async () => {
+  it('return once its action is Return, and not before', async () => {
     const world = createPolicyWorld(3, 2);
     const home = guestsOn(world, 'pve1');
     world.maintain({ nodes: ['pve1'], action: 'Drain' });

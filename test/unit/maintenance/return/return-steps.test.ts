@@ -172,7 +172,7 @@ describe("a reboot's return", () => {
     expect(site.atHome()).to.deep.equal([100]);
   });
 
-  it('names a failed migration as the reason to stay', async () => {
+  it('names a failed migration as the reason to stay @extended', async () => {
     const site = returnWorld('Reboot');
     site.proxmox.course(100, { exitStatus: 'migration aborted' });
     await site.finishTurn();
@@ -187,7 +187,7 @@ describe("a reboot's return", () => {
     ['Reboot', 'a guest without a tie', OTHER_DISPLACED],
     ['Return', "a drain's tied guest", DISPLACED],
   ] as const) {
-    it(`makes two attempts for ${subject} whose migrations fail`, async () => {
+    it(`makes two attempts for ${subject} whose migrations fail @extended`, async () => {
       const site = returnWorld(action, options);
       site.proxmox.addGuest(101, 'pve3', { lock: 'suspended' });
       site.proxmox.course(100, { exitStatus: 'migration aborted' });

@@ -232,7 +232,7 @@ describe("an interruption of a reboot's return", () => {
     expect(site.atHome()).to.deep.equal([]);
   });
 
-  it('takes precedence over a timeout that ends at the same time', async () => {
+  it('takes precedence over a timeout that ends at the same time @extended', async () => {
     const site = returnWorld('Reboot');
     site.shown.set(100, { lock: 'snapshot' });
     await site.pass(19.9);

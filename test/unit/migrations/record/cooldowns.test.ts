@@ -75,7 +75,7 @@ describe('cooldowns', () => {
     expect(later.cooldowns?.map(({ vmid }) => vmid)).to.deep.equal([100]);
   });
 
-  it('are limited to the number of entries that the status allows', () => {
+  it('are limited to the number of entries that the status allows @extended', () => {
     let status: BalancePolicyStatus = {};
     for (let vmid = 100; vmid < 100 + MAX_COOLDOWNS + 5; vmid += 1) {
       status = withCooldown(status, { ...GUEST, vmid }, 'Succeeded', HOUR, NOW);

@@ -228,7 +228,7 @@ describe('the review of whether a waiting plan still helps', () => {
   for (const strategy of ['Cslb', 'Optimize']) {
     const spec = { strategy, maxMigrations: 1 };
 
-    it(`gives a plan of ${strategy} five minutes once it would take a guest from the emptiest node`, () => {
+    it(`gives a plan of ${strategy} five minutes once it would take a guest from the emptiest node @extended`, () => {
       const { target } = storedPlan(livePlan(UNEVEN, spec)).migrations[0] ?? {};
       const [second, third] = target === 'pve2' ? [4, 10] : [10, 4];
       const after = steadyNodes([...vmsOn(1, 8, 2), ...vmsOn(2, 8, second), ...vmsOn(3, 8, third)]);
@@ -237,7 +237,7 @@ describe('the review of whether a waiting plan still helps', () => {
       );
     });
 
-    it(`keeps a plan of ${strategy} that helps, although the latest plan has another target`, () => {
+    it(`keeps a plan of ${strategy} that helps, although the latest plan has another target @extended`, () => {
       const { target } = storedPlan(livePlan(UNEVEN, spec)).migrations[0] ?? {};
       const after = steadyNodes([...UNEVEN.guests, ballast(target === 'pve2' ? 250 : 350, 20)]);
       expect(verdict(UNEVEN, after, { spec })).to.equal('waits on');
@@ -379,7 +379,8 @@ describe('the review of a waiting plan after migrations', () => {
     ["it is approved during another user's drain", UNEVEN, { ...inMaintenance, ...movedAt(59, true) }, LATE],
     ['it is approved while a maintenance migrates', UNEVEN, { ...inMaintenance, ...running }, LATE],
   ] as const) {
-    it(`${result === OUTDATED ? 'replaces' : 'keeps'} the plan if ${situation}`, () => {
+    const tier = 'isNewlyApproved' in circumstances ? '' : ' @extended';
+    it(`${result === OUTDATED ? 'replaces' : 'keeps'} the plan if ${situation}${tier}`, () => {
       expect(verdict(UNEVEN, after, { spec, ...circumstances })).to.equal(result);
     });
   }

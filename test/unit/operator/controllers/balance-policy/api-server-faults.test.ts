@@ -23,7 +23,7 @@ function beforeOutcome({ proxmox }: PolicyWorld, happens: () => void): void {
 }
 
 describe('a policy with a faulty API server', () => {
-  it('sends no migrate request if storing the intent hits a conflict, and balances afterwards', async () => {
+  it('sends no migrate request if storing the intent hits a conflict, and balances afterwards @extended', async () => {
     const world = createSerialPolicyWorld();
     // The first two writes store the initial status and the evaluation.
     world.api.failNth('applyStatus', 3, apiError(409));
@@ -54,7 +54,7 @@ describe('a policy with a faulty API server', () => {
 
   for (const error of [apiError(409), apiError(undefined), apiError(503), apiError(403)]) {
     for (const after of error.status === undefined ? [false, true] : [false]) {
-      it(`records each migration although status writes fail with ${error.status ?? 'no response'} after the request${after ? ' and are stored anyway' : ''}`, async () => {
+      it(`records each migration although status writes fail with ${error.status ?? 'no response'} after the request${after ? ' and are stored anyway' : ''} @extended`, async () => {
         const world = createSerialPolicyWorld();
         const { onStart } = world.proxmox;
         world.proxmox.onStart = (request) => {

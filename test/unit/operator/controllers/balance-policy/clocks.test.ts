@@ -51,7 +51,7 @@ describe("a policy whose operator's clock is set back", () => {
     }
   });
 
-  it('still waits until the imbalance has lasted for its window', async () => {
+  it('still waits until the imbalance has lasted for its window @extended', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.leapWall(-10 * HOUR);
@@ -82,7 +82,7 @@ describe("a policy whose operator's clock is set back", () => {
 });
 
 describe("a policy whose cluster's clock is set back", () => {
-  it('pauses no longer for migrations that failed in what is now the future', async () => {
+  it('pauses no longer for migrations that failed in what is now the future @extended', async () => {
     const world = begin({ stabilization: { guestCooldown: '0s' } });
     for (const vmid of world.proxmox.guests.keys())
       world.proxmox.course(vmid, { exitStatus: 'migration aborted' });
@@ -93,7 +93,7 @@ describe("a policy whose cluster's clock is set back", () => {
     expect(await world.run(5 * HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('still pauses for those that fail now', async () => {
+  it('still pauses for those that fail now @extended', async () => {
     const world = begin({ stabilization: { guestCooldown: '0s' } });
     for (const vmid of world.proxmox.guests.keys())
       world.proxmox.course(vmid, { exitStatus: 'migration aborted' });
@@ -170,7 +170,7 @@ describe("a migration in flight while its cluster's clock is set back", () => {
 
 describe('a container whose migration failed, on a cluster with any clock', () => {
   for (const hours of [-30, -2, 2, 30]) {
-    it(`is watched when that is ${hours} h ahead`, async () => {
+    it(`is watched when that is ${hours} h ahead @extended`, async () => {
       const world = createPolicyWorld();
       world.proxmox.aheadMs = hours * HOUR;
       for (const vmid of [...world.proxmox.guests.keys()]) if (vmid < 107) world.proxmox.removeGuest(vmid);

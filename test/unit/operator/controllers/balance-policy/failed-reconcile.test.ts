@@ -198,7 +198,7 @@ describe('a policy that cannot do its job', () => {
     expect(conditionOf(world, 'Ready')).to.equal('False NotQuorate');
   });
 
-  it('does not continue with an old plan after it could not work for long', async () => {
+  it('does not continue with an old plan after it could not work for long @extended', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     notReady(world);
@@ -213,7 +213,7 @@ describe('a policy that cannot do its job', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('evaluates nothing while too few nodes are known, and starts nothing more of its plan', async () => {
+  it('evaluates nothing while too few nodes are known, and starts nothing more of its plan @extended', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     for (const node of ['pve1', 'pve3', 'pve5', 'pve6']) world.proxmox.unknownNodes.add(node);
@@ -235,7 +235,7 @@ describe('a policy that cannot do its job', () => {
     ['UnexpectedAnswer', 'False DataIncomplete', 'InProgress'],
     ['ServerError', 'False DataIncomplete', 'InProgress'],
   ] as const) {
-    it(`says ${ready} on ${code}, reports it once, and recovers by itself`, async () => {
+    it(`says ${ready} on ${code}, reports it once, and recovers by itself @extended`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.fail('readInventory', code, 3);
       await world.run(1_000);
@@ -321,7 +321,7 @@ describe('a policy that cannot do its job', () => {
     expect(dropped?.message).to.contain('it is being migrated (UPID:pve1:');
   });
 
-  it('starts nothing more of its plan while a migration is overdue', async () => {
+  it('starts nothing more of its plan while a migration is overdue @extended', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 2, perNode: 5 } },
     });

@@ -59,7 +59,7 @@ describe('a policy that reports ClusterHeld', () => {
     expect(messageOf(world, 'Ready')).to.include("'lab/next' acts");
   });
 
-  it('waits only for the running migration of a suspended holder, and says so', async () => {
+  it('waits only for the running migration of a suspended holder, and says so @extended', async () => {
     const world = await heldBy(SPEC);
     world.apply('old', { spec: { ...SPEC, suspend: true } });
 

@@ -54,7 +54,7 @@ describe('an operator whose leadership is unconfirmed', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('leaves an unsent intent as Pending, which the next leader records as NotStarted', async () => {
+  it('leaves an unsent intent as Pending, which the next leader records as NotStarted @extended', async () => {
     const world = begin();
     let questions = 0;
     world.leadership = {

@@ -61,7 +61,7 @@ describe('several policies on one cluster', () => {
     expectConsistentRecord(world, ['old', 'young']);
   });
 
-  it('stay exclusive while the caches do not show a started migration yet', async () => {
+  it('stay exclusive while the caches do not show a started migration yet @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     world.apply('young', { spec: SPEC });
@@ -75,7 +75,7 @@ describe('several policies on one cluster', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('stay exclusive if one that migrates is older than one that does not', async () => {
+  it('stay exclusive if one that migrates is older than one that does not @extended', async () => {
     const world = createPolicyWorld();
     world.apply('young', { spec: SPEC });
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
@@ -93,7 +93,7 @@ describe('several policies on one cluster', () => {
   });
 
   for (const historyLimit of [50, 0]) {
-    it(`hand over once a suspended holder's migrations have ended and settled, with ${historyLimit} in its history`, async () => {
+    it(`hand over once a suspended holder's migrations have ended and settled, with ${historyLimit} in its history @extended`, async () => {
       const world = begin();
       world.apply('old', { spec: { ...SPEC, historyLimit } });
       await world.run(5_000);
@@ -118,7 +118,7 @@ describe('several policies on one cluster', () => {
     });
   }
 
-  it('hand over when the holder is stalled', async () => {
+  it('hand over when the holder is stalled @extended', async () => {
     const world = begin();
     // This bypasses the API server's validation.
     const broken = world.policy('old');
@@ -129,11 +129,11 @@ describe('several policies on one cluster', () => {
   });
 
   for (const [what, spec, status] of [
-    ['waits for approval', { mode: 'Approve' }, {}],
-    ['waits for the imbalance to last', { stabilization: { window: '10h' } }, {}],
-    ['pauses after failures', {}, { history: ['a', 'b', 'c'].map(failedAt) }],
+    ['waits for approval @extended', { mode: 'Approve' }, {}],
+    ['waits for the imbalance to last @extended', { stabilization: { window: '10h' } }, {}],
+    ['pauses after failures @extended', {}, { history: ['a', 'b', 'c'].map(failedAt) }],
     ['has no room for cooldowns', {}, { cooldowns: Array.from({ length: 1_000 }, rests) }],
-    ['is a dry run', { mode: 'DryRun' }, {}],
+    ['is a dry run @extended', { mode: 'DryRun' }, {}],
   ] as const) {
     it(`do not wait for one that ${what}`, async () => {
       const world = begin();
@@ -144,7 +144,7 @@ describe('several policies on one cluster', () => {
     });
   }
 
-  it('wait for one that is being deleted and has something in flight, and no longer', async () => {
+  it('wait for one that is being deleted and has something in flight, and no longer @extended', async () => {
     const world = begin();
     await world.run(5_000);
     expect(inFlight(world, 'old')).to.have.lengthOf(1);
@@ -283,7 +283,7 @@ describe('untracked migrations', () => {
     expect(conditionOf(world, 'Ready')).to.equal('False ForeignMigrations');
   });
 
-  it('do not include a finished task of ours that the cluster still lists', async () => {
+  it('do not include a finished task of ours that the cluster still lists @extended', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: SPEC });
     await world.run(5_000);

@@ -5,7 +5,7 @@ import { createPolicyWorld } from '../../../../support/policies/policy-world.ts'
 const MINUTE_MS = 60_000;
 
 describe('a policy and guests with a short uptime', () => {
-  it('waits for guests that have just started, says until when, and moves them after an hour', async () => {
+  it('waits for guests that have just started, says until when, and moves them after an hour @extended', async () => {
     const world = createPolicyWorld(3, 0);
     const startTime = world.proxmox.now() - 6 * MINUTE_MS;
     for (let vmid = 100; vmid < 112; vmid += 1) world.proxmox.addGuest(vmid, 'pve1', { startTime });

@@ -30,8 +30,8 @@ describe('a policy whose status is wiped', () => {
 
   for (const [part, change] of [
     ['emptied', (status) => ({ ...status, migrations: [], inFlight: 0 })],
-    ['removed', ({ migrations: _, ...status }) => status],
-    ['partly emptied', (status) => ({ ...status, migrations: status.migrations?.slice(1) ?? [] })],
+    ['removed @extended', ({ migrations: _, ...status }) => status],
+    ['partly emptied @extended', (status) => ({ ...status, migrations: status.migrations?.slice(1) ?? [] })],
   ] as readonly (readonly [string, Parameters<PolicyWorld['editStatus']>[1]])[]) {
     it(`restores its migrations at once if only status.migrations is ${part}`, async () => {
       for (let at = 1_000; at < 60_000; at += 4_300) {

@@ -33,7 +33,7 @@ async function planAtMidnight(own: object = {}) {
 }
 
 describe('a plan for approval with migration windows', () => {
-  it('runs in the next window after approvalTimeout, also if the operator restarts meanwhile', async () => {
+  it('runs in the next window after approvalTimeout, also if the operator restarts meanwhile @extended', async () => {
     const { world, id, plan, timeAt, runUntil, approve, moved } = await planAtMidnight();
     await runUntil(18);
     approve();
@@ -47,7 +47,7 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal(WHOLE_JOB);
   });
 
-  it('keeps its approval if its guests stop for three minutes before the window', async () => {
+  it('keeps its approval if its guests stop for three minutes before the window @extended', async () => {
     const windows = [{ schedule: '12 0 * * *', duration: '1h' }];
     const { world, runUntil, approve, moved } = await planAtMidnight({ windows, interval: '1m' });
     approve();
@@ -75,7 +75,7 @@ describe('a plan for approval with migration windows', () => {
     });
   }
 
-  it('runs in the following window if it was approved in a window in which it could not start', async () => {
+  it('runs in the following window if it was approved in a window in which it could not start @extended', async () => {
     const { runUntil, approve, moved } = await planAtMidnight({ stabilization: { window: '10h' } });
     await runUntil(7);
     approve();
@@ -110,7 +110,7 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal([]);
   });
 
-  it('outlasts an unused window if another opens within approvalTimeout', async () => {
+  it('outlasts an unused window if another opens within approvalTimeout @extended', async () => {
     const { runUntil, stayDownUntil, approve, moved } = await planAtMidnight({ approvalTimeout: '48h' });
     approve();
     await runUntil(5);
@@ -133,7 +133,7 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal([]);
   });
 
-  it('can be approved again for a later window after its approval was removed', async () => {
+  it('can be approved again for a later window after its approval was removed @extended', async () => {
     const { world, id, plan, runUntil, approve, withdraw, moved } = await planAtMidnight();
     approve();
     await runUntil(1);
@@ -193,7 +193,7 @@ describe('a plan for approval with migration windows', () => {
     expect(messageOf(stopped.world, 'Ready')).to.include('The policy is stopped');
   });
 
-  it('does not run if the cluster no longer needs it when the window opens', async () => {
+  it('does not run if the cluster no longer needs it when the window opens @extended', async () => {
     const { world, runUntil, approve, moved } = await planAtMidnight({ approvalTimeout: '1h' });
     approve();
     await runUntil(5.9);

@@ -22,7 +22,7 @@ describe('a policy whose approval starts no migration', () => {
     ['under Optimize', { strategy: 'Optimize' }],
     ['outside its window', { windows: [{ schedule: '0 3 1 6 *', duration: '1h' }] }],
   ] as const)
-    it(`answers a wrong approval and its removal at once ${situation}, and keeps its plan and schedule`, async () => {
+    it(`answers a wrong approval and its removal at once ${situation}, and keeps its plan and schedule @extended`, async () => {
       const world = await begin({ interval: '1h', ...spec });
       const schedule = () => [planOf(world), world.policy().status?.nextEvaluationTime];
       const before = schedule();

@@ -50,7 +50,7 @@ describe('a policy with the mode Approve', () => {
     expect(messageOf(world, 'Ready').endsWith(`: ${command}`), messageOf(world, 'Ready')).to.equal(true);
   });
 
-  it('keeps its plan from one evaluation to the next, and reports it once', async () => {
+  it('keeps its plan from one evaluation to the next, and reports it once @extended', async () => {
     const world = await begin();
     const plan = world.policy().status?.plan;
     await world.run(30 * MINUTE);
@@ -59,7 +59,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.events.filter(({ reason }) => reason === 'Planned')).to.have.lengthOf(1);
   });
 
-  it('keeps its plan when a tool stores the same spec in another form, also after a restart', async () => {
+  it('keeps its plan when a tool stores the same spec in another form, also after a restart @extended', async () => {
     const windows = [{ schedule: '0 0 * * *', duration: '24h' }];
     const world = await begin({ windows });
     const plan = planOf(world);
@@ -120,7 +120,7 @@ describe('a policy with the mode Approve', () => {
     expect(messageOf(world, 'Ready')).to.include('More migrations will follow in a further plan.');
   });
 
-  it('balances the cluster with one approval after the other', async () => {
+  it('balances the cluster with one approval after the other @extended', async () => {
     const world = await begin({ maxMigrations: 2 });
     for (let approvals = 0; approvals < 5 && !isBalanced(world); approvals += 1) {
       approve(world, planOf(world));
@@ -133,7 +133,7 @@ describe('a policy with the mode Approve', () => {
     expect(isBalanced(world)).to.equal(true);
   });
 
-  it('ignores the approval of any other plan, and reports it', async () => {
+  it('ignores the approval of any other plan, and reports it @extended', async () => {
     for (const nonsense of ['1-000000000000', '', 'yes, please! '.repeat(500)]) {
       const world = await begin();
       const plan = planOf(world);
@@ -146,7 +146,7 @@ describe('a policy with the mode Approve', () => {
     }
   });
 
-  it('has another plan after a run that was cut off, which can be approved in its turn', async () => {
+  it('has another plan after a run that was cut off, which can be approved in its turn @extended', async () => {
     const world = await begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     const plan = planOf(world);
     approve(world, plan);
@@ -223,7 +223,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('executes what was approved before its window, once that opens', async () => {
+  it('executes what was approved before its window, once that opens @extended', async () => {
     const windows = [{ schedule: '0 3 * * *', duration: '1h', timeZone: 'UTC' }];
     const world = await begin({ interval: '10m', windows });
     const plan = planOf(world);
@@ -249,7 +249,7 @@ describe('a policy with the mode Approve', () => {
     expect(planOf(world)).to.not.equal(first);
   });
 
-  it('keeps its plan and the approval while a backup locks one guest, and executes it afterwards', async () => {
+  it('keeps its plan and the approval while a backup locks one guest, and executes it afterwards @extended', async () => {
     const world = await begin();
     const plan = planOf(world);
     lock(world, 100);
@@ -337,7 +337,7 @@ describe('a policy with the mode Approve', () => {
     expect(messageOf(world, 'Ready')).to.include("is not this plan's ID");
   });
 
-  it('keeps its plan while too little of the cluster is known to evaluate it', async () => {
+  it('keeps its plan while too little of the cluster is known to evaluate it @extended', async () => {
     const world = await begin();
     const plan = planOf(world);
     for (const node of ['pve3', 'pve4', 'pve5', 'pve6']) world.proxmox.unknownNodes.add(node);
@@ -354,7 +354,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(WHOLE_JOB);
   });
 
-  it('executes an approved plan immediately, whatever else there is to say of the policy', async () => {
+  it('executes an approved plan immediately, whatever else there is to say of the policy @extended', async () => {
     const world = await begin({
       interval: '10h',
       placement: { rules: [{ name: 'gone', type: 'Pin', guests: { vmids: [300] }, nodes: ['pve99'] }] },
@@ -366,7 +366,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(WHOLE_JOB);
   });
 
-  it('drops the approved moves that are not possible any more, and executes the others', async () => {
+  it('drops the approved moves that are not possible any more, and executes the others @extended', async () => {
     const world = await begin();
     Object.assign(world.proxmox.guests.get(100) ?? {}, { status: 'stopped' });
     approve(world, planOf(world));

@@ -50,7 +50,7 @@ describe('a policy with the strategy Optimize', () => {
     expect(Number.parseFloat(presentCpu)).to.be.above(2 * Number.parseFloat(cpu));
   });
 
-  it('compares current loads if configured to', async () => {
+  it('compares current loads if configured to @extended', async () => {
     const world = await evaluated({ strategy: 'Optimize', load: { window: '0s' } });
 
     expect(conditionOf(world, 'Balanced')).to.equal('False Imbalanced');

@@ -40,7 +40,7 @@ describe('a policy without a mode', () => {
 });
 
 describe('a policy whose strategy Cslb is stuck', () => {
-  it('predicts the migrations and the spread that switching to Optimize then brings', async () => {
+  it('predicts the migrations and the spread that switching to Optimize then brings @extended', async () => {
     const world = needingExchange();
     await world.run(10 * MINUTE_MS);
     const message = messageOf(world, 'Ready');

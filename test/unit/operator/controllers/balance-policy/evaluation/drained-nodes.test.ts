@@ -35,7 +35,7 @@ function isWaitOver(world: PolicyWorld): boolean {
 }
 
 describe('a policy that drains nodes', () => {
-  it('sets Drained to True once the nodes are empty, and not before', async () => {
+  it('sets Drained to True once the nodes are empty, and not before @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(900, 'pve1', { template: true, status: 'stopped' });
     world.apply('lab', drain('pve1'));
@@ -53,7 +53,7 @@ describe('a policy that drains nodes', () => {
     expectConsistentRecord(world);
   });
 
-  it('announces the purpose of its plan, if the one node that is left has no imbalance', async () => {
+  it('announces the purpose of its plan, if the one node that is left has no imbalance @extended', async () => {
     const world = createPolicyWorld(2);
     world.apply('lab', drain('pve1'));
     await world.run(MINUTE, () => inFlight(world).length > 0);
@@ -62,7 +62,7 @@ describe('a policy that drains nodes', () => {
       .and.not.include('Imbalance');
   });
 
-  it('announces the purpose of a plan that does not lower the imbalance, and otherwise only the figures', async () => {
+  it('announces the purpose of a plan that does not lower the imbalance, and otherwise only the figures @extended', async () => {
     const announcement = async (world: PolicyWorld, policy: object) => {
       world.apply('lab', policy);
       await world.run(MINUTE, () => inFlight(world).length > 0);

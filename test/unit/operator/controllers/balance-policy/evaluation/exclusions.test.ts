@@ -68,7 +68,7 @@ describe('a node that a policy excludes in capitals', () => {
   const exclusions = { nodes: ['PVE2'] };
   const targetsOf = (history: readonly { target: string }[] = []) => history.map(({ target }) => target);
 
-  it('gets no guest from balancing, and causes no warning', async () => {
+  it('gets no guest from balancing, and causes no warning @extended', async () => {
     const world = worldWith({ mode: 'Automatic', exclusions });
     await world.run(WHILE_MS);
     expect(targetsOf(world.policy().status?.history)).to.include('pve3').and.not.include('pve2');

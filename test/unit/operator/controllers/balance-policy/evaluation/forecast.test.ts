@@ -20,7 +20,7 @@ async function evaluated(spec: object) {
 }
 
 describe('the dry run of a policy that needs several rounds of Cslb', () => {
-  it('names the guests that the mode Automatic then moves, the later ones as a forecast', async () => {
+  it('names the guests that the mode Automatic then moves, the later ones as a forecast @extended', async () => {
     const { world, plan, ready } = await evaluated({ mode: 'DryRun' });
     expect([plan?.migrationCount, vmidsOf(plan?.migrations)]).to.deep.equal([2, [100, 200]]);
     expect(vmidsOf(plan?.laterMigrations)).to.deep.equal([101, 201]);

@@ -40,7 +40,7 @@ describe('a policy whose planning is delegated', () => {
     );
   });
 
-  it('takes turns with other namespaces for planning, and its responses count as used memory', async () => {
+  it('takes turns with other namespaces for planning, and its responses count as used memory @extended', async () => {
     const world = createWorld();
     const { proxmox } = world;
     const read = proxmox.readInventory;

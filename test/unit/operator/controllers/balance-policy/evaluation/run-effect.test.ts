@@ -39,7 +39,7 @@ async function countWrites(world: PolicyWorld, milliseconds: number): Promise<nu
 }
 
 describe("the imbalance in a policy's history", () => {
-  it('has the figures before a run and at the refresh after it, on each migration, and keeps them', async () => {
+  it('has the figures before a run and at the refresh after it, on each migration, and keeps them @extended', async () => {
     const { world, before } = await startFirstRun({ maxMigrations: 2 });
     await runUntil(world, 'Settling');
     expect(pairsOf(world)).to.deep.equal([undefined, undefined]);
@@ -65,7 +65,7 @@ describe("the imbalance in a policy's history", () => {
     });
 
   for (const moment of ['Migrating', 'Settling'])
-    it(`is absent if the operator is away for two hours while the policy is ${moment}`, async () => {
+    it(`is absent if the operator is away for two hours while the policy is ${moment} @extended`, async () => {
       const { world } = await startFirstRun();
       await runUntil(world, moment);
       await world.clock.advance(2 * HOUR);
@@ -119,7 +119,7 @@ describe("the imbalance in a policy's history", () => {
     expect(pairsOf(world).map(Boolean)).to.deep.equal([true]);
   });
 
-  it('leaves the status at one write per evaluation at rest', async () => {
+  it('leaves the status at one write per evaluation at rest @extended', async () => {
     const { world } = await startFirstRun({});
     await world.run(2 * HOUR);
     expect([isBalanced(world), history(world).length > 0]).to.deep.equal([true, true]);

@@ -86,7 +86,7 @@ describe('a policy with stabilization', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('keeps its window through a restart', async () => {
+  it('keeps its window through a restart @extended', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.restart();
@@ -95,7 +95,7 @@ describe('a policy with stabilization', () => {
     expect(world.proxmox.requests).to.not.deep.equal([]);
   });
 
-  it('restarts its window with an evaluation that fails', async () => {
+  it('restarts its window with an evaluation that fails @extended', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.proxmox.fail('readInventory', 'Unreachable');
@@ -106,7 +106,7 @@ describe('a policy with stabilization', () => {
     expect(world.proxmox.requests).to.not.deep.equal([]);
   });
 
-  it('restarts its window when it is deleted and recreated immediately', async () => {
+  it('restarts its window when it is deleted and recreated immediately @extended', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.remove('lab');
@@ -134,7 +134,7 @@ describe('a policy with stabilization', () => {
     [0, 'from the first'],
     [10, 'in the middle'],
   ] as const) {
-    it(`keeps its window while a node cannot be read, ${name}, if the others are out of tolerance`, async () => {
+    it(`keeps its window while a node cannot be read, ${name}, if the others are out of tolerance @extended`, async () => {
       const world = begin({ stabilization: { window: '15m' } });
       await world.run(from * MINUTE);
       world.proxmox.unknownNodes.add('pve6');
@@ -146,7 +146,7 @@ describe('a policy with stabilization', () => {
     });
   }
 
-  it('does not wait for its window again between two runs', async () => {
+  it('does not wait for its window again between two runs @extended', async () => {
     const world = begin({ stabilization: { window: '15m', guestCooldown: '0s' } });
     await world.run(30 * MINUTE);
 
@@ -194,14 +194,14 @@ describe('a policy with stabilization', () => {
     expect(world.proxmox.requests.filter(({ vmid }) => vmid === moved.vmid)).to.have.lengthOf(1);
   });
 
-  it('reports an unexecuted plan once, not at every evaluation', async () => {
+  it('reports an unexecuted plan once, not at every evaluation @extended', async () => {
     const world = begin({ mode: 'DryRun' });
     await world.run(30 * MINUTE);
 
     expect(world.events.filter(({ reason }) => reason === 'Planned')).to.have.lengthOf(1);
   });
 
-  it('leaves a guest alone for longer the more often it failed', async () => {
+  it('leaves a guest alone for longer the more often it failed @extended', async () => {
     const world = begin({ stabilization: { guestCooldown: '0s' } });
     world.proxmox.course(100, { exitStatus: 'migration aborted' });
     await world.run(5 * MINUTE, () => outcomes(world).includes('100 Failed'));
@@ -211,7 +211,7 @@ describe('a policy with stabilization', () => {
     expect(outcomes(world).filter((outcome) => outcome === '100 Failed')).to.have.lengthOf(1);
   });
 
-  it('backs off after consecutive failures, and resumes by itself', async () => {
+  it('backs off after consecutive failures, and resumes by itself @extended', async () => {
     const world = begin({ stabilization: { guestCooldown: '0s' } });
     every(world, { exitStatus: 'migration aborted' });
     await world.run(HOUR, () => conditionOf(world, 'Ready') === 'False MigrationsFailing');
@@ -227,7 +227,7 @@ describe('a policy with stabilization', () => {
     expect(await world.run(5 * HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('drops its run if the cooldown list is full, without busy polling', async () => {
+  it('drops its run if the cooldown list is full, without busy polling @extended', async () => {
     const world = begin({ interval: '1h', migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(MINUTE, () => world.proxmox.requests.length === 1);
     world.editStatus('lab', (status) => ({
@@ -320,7 +320,7 @@ describe('a policy with windows', () => {
     ['is only looked at', { mode: 'DryRun' }],
     ['is suspended', { suspend: true }],
   ] as const) {
-    it(`that can never open says what to do, also while it ${situation}`, async () => {
+    it(`that can never open says what to do, also while it ${situation} @extended`, async () => {
       const windows = [{ schedule: '0 0 31 2 *', duration: '1h', timeZone: 'UTC' }];
       const world = begin({ windows, ...mode });
       await world.run(10 * MINUTE);
@@ -332,7 +332,7 @@ describe('a policy with windows', () => {
     });
   }
 
-  it('leaves the cluster to another policy while it may not act', async () => {
+  it('leaves the cluster to another policy while it may not act @extended', async () => {
     const world = begin(spec);
     await world.run(2 * MINUTE);
     world.apply('later', { spec: { interval: '1m' }, creationTimestamp: '2026-01-01T00:01:00Z' });

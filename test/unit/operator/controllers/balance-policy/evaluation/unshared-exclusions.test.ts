@@ -33,7 +33,7 @@ describe("a policy that lacks another policy's exclusions", () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('gets the Warning by its next migration if the exclusion arrives while its plan runs', async () => {
+  it('gets the Warning by its next migration if the exclusion arrives while its plan runs @extended', async () => {
     const world = worldWith({}, { strategy: 'Optimize', migration: { concurrency: { total: 1 } } });
     await untilMigrations(world, 1);
     world.apply('careful', { spec: { mode: 'DryRun', ...GUEST } });
@@ -94,7 +94,7 @@ describe("a policy that lacks another policy's placement", () => {
     ['follows that advice', { placement: { rules }, exclusions: { nodes: ['pve6'] } }],
     ["excludes the node and the rule's guests", { exclusions: { nodes: ['pve6'], vmids: [200, 900] } }],
   ] as const)
-    it(`gets no Warning if it ${situation}`, async () => {
+    it(`gets no Warning if it ${situation} @extended`, async () => {
       const world = worldWith(careful, lab);
       await untilMigrations(world, 1);
       expect(warningsOf(world)).to.deep.equal([]);
@@ -112,7 +112,7 @@ describe('a policy that drains a node which another policy excludes', () => {
     expect(await warningsWith({ nodes: ['pve1'] })).to.deep.equal([]);
   });
 
-  it('still gets a Warning for a further node, and for an excluded guest of the drained node', async () => {
+  it('still gets a Warning for a further node, and for an excluded guest of the drained node @extended', async () => {
     const [message] = await warningsWith({ nodes: ['pve1', 'pve2'], vmids: [900] });
     expect(message).to.include('excludes (node pve2, guest 900)');
   });

@@ -70,7 +70,7 @@ describe('a node on which guests do not start', () => {
     expect(messageOf(world, 'Stalled')).to.contain(`\`pct start ${guest?.vmid}\` on pve3`);
   });
 
-  it('no longer blocks balancing once the node is repaired and the stopped guests run again', async () => {
+  it('no longer blocks balancing once the node is repaired and the stopped guests run again @extended', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
     await world.run(HOUR_MS);
     // Two migrations were in flight together.
@@ -108,7 +108,7 @@ describe('a node on which guests do not start', () => {
     expect(messages[0]).to.include(`guest ${guest?.vmid} `);
   });
 
-  it('also stalls a policy that reaches the same Proxmox cluster through another PveCluster, even after an operator restart', async () => {
+  it('also stalls a policy that reaches the same Proxmox cluster through another PveCluster, even after an operator restart @extended', async () => {
     const world = begin(['pve3']);
     await untilOneIsDown(world);
     await world.run(5 * MINUTE_MS);

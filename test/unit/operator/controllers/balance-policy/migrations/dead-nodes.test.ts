@@ -34,7 +34,7 @@ describe('when the target stops responding just after the guest has arrived,', (
       expectConsistentRecord(world);
     });
 
-    it(`a migration by ${how} succeeds if the target responds again within minutes`, async () => {
+    it(`a migration by ${how} succeeds if the target responds again within minutes @extended`, async () => {
       const world = begin();
       dieOnArrival(world);
       await world.run(4 * MINUTE_MS);
@@ -52,7 +52,7 @@ describe('when the source goes offline midway,', () => {
     ['the operator', createSerialPolicyWorld],
     ['HA', createHaWorld],
   ] as const) {
-    it(`a migration by ${how} ends with the outcome Unknown, and balancing continues on the other nodes`, async () => {
+    it(`a migration by ${how} ends with the outcome Unknown, and balancing continues on the other nodes @extended`, async () => {
       const world = begin();
       world.proxmox.course(100, { milliseconds: 24 * 60 * MINUTE_MS });
       await world.run(30_000);

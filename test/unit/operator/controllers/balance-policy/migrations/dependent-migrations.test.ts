@@ -65,7 +65,7 @@ describe('planned migrations that depend on each other', () => {
   const SWAP = ['401 pve1 pve4', '402 pve3 pve1', '401 pve4 pve3'];
   const PAIR = { 401: { node: 'pve1', ...BIG }, 402: { node: 'pve3', ...BIG } };
 
-  it('run one after the other, so that two guests swap nodes by way of a third node', async () => {
+  it('run one after the other, so that two guests swap nodes by way of a third node @extended', async () => {
     const world = await begin(SWAP, PAIR);
     await world.run(10 * MINUTE, () => outcomes(world).length === 3);
     expect(tasksOf(world)).to.deep.equal(SWAP);
@@ -173,7 +173,7 @@ describe('guests that a rule keeps apart', () => {
     placement: { rules: [{ name: 'apart', type: 'AntiAffinity', guests: { vmids } }] },
   });
 
-  it('are migrated one after the other', async () => {
+  it('are migrated one after the other @extended', async () => {
     const world = await begin(moves, guests, rule([401, 402, 403]));
     await world.run(10 * MINUTE, () => outcomes(world).length === 3);
     expect(tasksOf(world)).to.deep.equal(moves);
@@ -223,7 +223,7 @@ describe('a stopped guest in a planned drain', () => {
     expect(outcomes(world)).to.deep.equal(['401 Refused']);
   });
 
-  it('causes no ContainerStopped Event if its migration fails', async () => {
+  it('causes no ContainerStopped Event if its migration fails @extended', async () => {
     const world = await begin(['401 pve1 pve3'], { 401: stopped }, drain);
     world.proxmox.course(401, { exitStatus: 'migration aborted' });
     await world.run(10 * MINUTE);
@@ -276,7 +276,7 @@ describe('an approved swap of guests, whose first migration goes to the busier n
     });
   }
 
-  it('is dropped if, after an earlier migration, the window closes too soon to finish the swap', async () => {
+  it('is dropped if, after an earlier migration, the window closes too soon to finish the swap @extended', async () => {
     const migration = { concurrency: { total: 1, perNode: 1 } };
     const world = await begin(['403 pve2 pve5', ...EXCHANGE], GUESTS, { ...windowOf('140s'), migration });
     await world.run(10 * MINUTE);

@@ -38,7 +38,7 @@ describe('the downtime of a migration', () => {
     });
   }
 
-  it("keeps the guest in the policy's status.hardToMigrate if it was long, even after the maintenance that moved the guest is deleted", async () => {
+  it("keeps the guest in the policy's status.hardToMigrate if it was long, even after the maintenance that moved the guest is deleted @extended", async () => {
     const world = withImpact(createPolicyWorld(3, 1), () => pause(9_400));
     world.apply('lab', { spec: { mode: 'DryRun', interval: '1m' } });
     world.maintain({ action: 'Drain', nodes: ['pve1'] }, 'drain');
@@ -71,7 +71,7 @@ describe('a migration that does not converge', () => {
     expect(eventsOf(world, 'MigrationNotConverging')).to.have.lengthOf(1);
   });
 
-  it('is not tried again for 30 days after a user has stopped it, even with historyLimit: 0', async () => {
+  it('is not tried again for 30 days after a user has stopped it, even with historyLimit: 0 @extended', async () => {
     const world = withImpact(
       createSerialPolicyWorld({ historyLimit: 0, interval: '24h', tolerance: '1%' }),
       () => ({ notConverging: true }),

@@ -22,7 +22,7 @@ function requestsFor(world: PolicyWorld, vmid: number): number {
 }
 
 describe('the migration of a guest that HA manages', () => {
-  it('is in the state Queued at first, and succeeds once the guest has been on the target for 25 s', async () => {
+  it('is in the state Queued at first, and succeeds once the guest has been on the target for 25 s @extended', async () => {
     const world = createHaWorld();
     await world.run(10 * SECOND_MS);
     expect(states(world)).to.deep.equal(['100 Queued']);
@@ -48,7 +48,7 @@ describe('the migration of a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('counts as refused if the guest has not moved after 60 s', async () => {
+  it('counts as refused if the guest has not moved after 60 s @extended', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Drops');
     await world.run(59 * SECOND_MS);
@@ -136,7 +136,7 @@ describe('the migration of a guest that HA manages', () => {
     });
   }
 
-  it('becomes Overdue after the timeout, and is still followed to its end', async () => {
+  it('becomes Overdue after the timeout, and is still followed to its end @extended', async () => {
     const world = createHaWorld({ migration: { timeout: '1m', concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.course(100, { milliseconds: 5 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -155,7 +155,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
   });
 
-  it("does not mistake the task that HA runs as root for another user's migration", async () => {
+  it("does not mistake the task that HA runs as root for another user's migration @extended", async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);

@@ -72,7 +72,7 @@ describe('a policy', () => {
     });
   }
 
-  it("counts other clients' migrations towards its concurrency limits", async () => {
+  it("counts other clients' migrations towards its concurrency limits @extended", async () => {
     const world = begin({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.startForeign(300, 'pve4', { milliseconds: 5 * MINUTE_MS });
     let most = 0;
@@ -86,7 +86,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it("reads the inventory at most every ten seconds while another client's migration uses up the limit", async () => {
+  it("reads the inventory at most every ten seconds while another client's migration uses up the limit @extended", async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.startForeign(300, 'pve4', { milliseconds: 10 * MINUTE_MS });
     await world.run(9 * MINUTE_MS);
@@ -96,7 +96,7 @@ describe('a policy', () => {
     expect(world.proxmox.requests).to.have.lengthOf.above(0);
   });
 
-  it('waits 25 s after a migration before it evaluates again, so that the statistics are fresh', async () => {
+  it('waits 25 s after a migration before it evaluates again, so that the statistics are fresh @extended', async () => {
     const world = begin({ interval: '10s' });
     const judged: number[] = [];
     let reads = 0;
@@ -204,7 +204,7 @@ describe('a policy', () => {
     expect(writesOf(world) - before).to.equal(6);
   });
 
-  it('trims its history to the limit, also when the limit is lowered', async () => {
+  it('trims its history to the limit, also when the limit is lowered @extended', async () => {
     const world = begin({ historyLimit: 3 });
     await world.run(HOUR_MS, () => isBalanced(world));
     expect(history(world).map(({ vmid }) => vmid)).to.deep.equal([202, 102, 201]);
@@ -214,7 +214,7 @@ describe('a policy', () => {
     expect(history(world).map(({ vmid }) => vmid)).to.deep.equal([202]);
   });
 
-  it('keeps no history with historyLimit: 0, but still counts its migrations in the totals', async () => {
+  it('keeps no history with historyLimit: 0, but still counts its migrations in the totals @extended', async () => {
     const world = begin({ historyLimit: 0 });
     await world.run(HOUR_MS, () => isBalanced(world));
     expect(history(world)).to.deep.equal([]);
@@ -254,7 +254,7 @@ describe('a policy', () => {
     expect(conditionOf(world, 'Balanced')).to.not.equal('False Migrating');
   });
 
-  it('reports a migration that exceeds the timeout as Overdue, lets it run, and starts no other', async () => {
+  it('reports a migration that exceeds the timeout as Overdue, lets it run, and starts no other @extended', async () => {
     const world = begin({ migration: { timeout: '1m', concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -267,7 +267,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it('starts no planned migration while another is Overdue, and continues once that migration has ended', async () => {
+  it('starts no planned migration while another is Overdue, and continues once that migration has ended @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 30 * MINUTE_MS });
     // This task keeps the second source busy until the first migration is overdue.

@@ -83,7 +83,7 @@ describe('a migrate request that got no response', () => {
     expectConsistentRecord(world);
   });
 
-  it("blocks other migrations for 120 s by Proxmox's clock if it never arrived, and then gets the outcome NotStarted", async () => {
+  it("blocks other migrations for 120 s by Proxmox's clock if it never arrived, and then gets the outcome NotStarted @extended", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(119_000);
