@@ -76,14 +76,19 @@ describe('the alert PveCslbTargetFailing, evaluated by promtool,', () => {
     rules = objectOf(await renderChart({ chart: 'pve-cslb-operator', values }), 'PrometheusRule').spec;
   });
 
-  it('fires through twelve hours of failures and a restart, although the policy is Ready', async () => {
-    const site = await alertingSite();
-    await site.pass(6 * 60, 'Firing');
-    await site.restart(10, 'Firing');
-    await site.pass(6 * 60, 'Firing');
-    expect(conditionOf(site.world, 'Ready')).to.match(/^True/);
-    await site.verify(rules);
-  });
+  for (const [duration, hours, tier] of [
+    ['three hours', 3, ''],
+    ['twelve hours', 12, ' @search'],
+  ] as const) {
+    it(`fires through ${duration} of failures and a restart, although the policy is Ready${tier}`, async () => {
+      const site = await alertingSite();
+      await site.pass((hours / 2) * 60, 'Firing');
+      await site.restart(10, 'Firing');
+      await site.pass((hours / 2) * 60, 'Firing');
+      expect(conditionOf(site.world, 'Ready')).to.match(/^True/);
+      await site.verify(rules);
+    });
+  }
 
   it('ignores a single failure', async () => {
     const site = failingSite();

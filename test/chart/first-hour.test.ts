@@ -82,7 +82,7 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
     return screen;
   }
 
-  it('leads from `cslb init` through every command to a migration, without Kubernetes', async () => {
+  it('leads from `cslb init` through every command to a migration, without Kubernetes @search', async () => {
     const cluster = await start({ scenario: HOME_LAB, speed: 5 });
     await type(`cslb init ${cluster.host}`, /2 of 8 running guests can move/);
     await type('cslb plan', /Using cluster lab .*pve1 → pve\d.* cslb balance $/);

@@ -22,6 +22,7 @@ import {
   type ReleaseSpec,
   upgradeRelease,
 } from '../support/gitops/helm-controller.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import { createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
 
 const OPERATOR = 'pve-cslb-operator';
@@ -131,7 +132,8 @@ describe('a policy that has moved from kubectl into Git', () => {
       'renames it': { day: mistyped, home: automatic },
     };
     for (const [what, policies] of Object.entries(rejectedCommits)) {
-      it(`equals Git and stays stopped after a rejected commit that ${what}, and after its revert`, async () => {
+      const tier = searchUnless(what !== 'changes it and adds a policy');
+      it(`equals Git and stays stopped after a rejected commit that ${what}, and after its revert${tier}`, async () => {
         const good = { policies: { day: { spec: LAST_COMMIT }, lab: { spec: LAST_COMMIT } } };
         await installRelease(lab, EXAMPLE, valuesOf(firstCommit));
         await upgradeRelease(lab, EXAMPLE, good);

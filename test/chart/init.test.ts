@@ -307,7 +307,7 @@ describe('kubectl cslb init', () => {
       expect(stdout, stderr).to.match(PLANNED_MIGRATION);
     });
 
-    it('runs on Node 20, as does cslb init @extended', async () => {
+    it('runs on Node 20, as does cslb init @search', async () => {
       const cluster = await start({ totp: true });
       const env = {
         ...shell.environment,
@@ -325,7 +325,7 @@ describe('kubectl cslb init', () => {
       }
     });
 
-    it('gets a new image from the documented upgrade @extended', async () => {
+    it('gets a new image from the documented upgrade @search', async () => {
       await install('89abcde');
       expect(await lab.kubectl(['get', 'deployments', '-n', SYSTEM, '--output=jsonpath={..image}'])).to.equal(
         'registry.example/pve-cslb-operator:89abcde',

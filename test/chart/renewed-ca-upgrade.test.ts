@@ -1,4 +1,4 @@
-// @extended: It is slow.
+// @search: test/integration/harm/changed-cluster.test.ts shows the same without Helm.
 
 import { expect } from 'chai';
 import { findCondition } from '../../src/api/condition-updates.ts';
