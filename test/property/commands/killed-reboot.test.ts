@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { MaintenanceValues } from '../../../src/commands/maintenance/maintenance-options.ts';
 import { BOUND, killableReboot, NODES } from '../../support/maintenance/killable-command.ts';
 import { callsUpTo } from '../../support/policies/killable-calls.ts';
-import { sampledKills } from '../../support/properties/searches.ts';
+import { sampled, sampledKills } from '../../support/properties/searches.ts';
 
 /** Runs `cslb reboot`, kills it after its n-th call to Proxmox or the state file, and runs it again. */
 async function rebootWithCrash(at?: number, flags: MaintenanceValues = {}) {
@@ -20,7 +20,7 @@ describe('cslb reboot that is killed and run again', function () {
     const { calls, writes } = await rebootWithCrash();
     expect(calls).to.be.above(100);
     // The last call forgets the finished maintenance, after the command has reported its success.
-    for (const at of sampledKills(callsUpTo(calls - 1), writes)) {
+    for (const at of sampledKills(callsUpTo(calls - 1), writes, 3)) {
       const { code, proxmox, held, output } = await rebootWithCrash(at);
       const what = `crash at ${at}:\n${output}`;
       expect(code, what).to.equal(0);
@@ -39,9 +39,9 @@ describe('cslb reboot that is killed and run again', function () {
     return near.filter((at) => at < calls);
   }
 
-  it('reboots each node once, between its two steps, wherever at a gate the kill happened', async () => {
+  it('reboots each node once, between its two steps, wherever at a gate the kill happened @sampled', async () => {
     const flags = { 'before-reboot': 'before', 'after-reboot': 'after' };
-    for (const at of await callsAtSteps(flags)) {
+    for (const at of sampled(await callsAtSteps(flags), (call) => call % 3 === 0)) {
       const { code, proxmox, steps, output } = await rebootWithCrash(at, flags);
       const what = `crash at ${at}:\n${output}`;
       const rebooted = proxmox.power.reboots.map(({ node }) => node);

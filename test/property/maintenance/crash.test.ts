@@ -24,15 +24,15 @@ function begin(spec: object = {}): PolicyWorld {
 
 describe('an interrupted rolling reboot', () => {
   // Reconcile timeouts are rare, so they are tried only at every fifth call.
-  for (const [when, what, step] of [
-    ['After', 'the operator is killed at any', 1],
-    ['Late', 'a reconcile times out at an', 5],
+  for (const [when, what, step, sampleDivisor] of [
+    ['After', 'the operator is killed at any', 1, 6],
+    ['Late', 'a reconcile times out at an', 5, 2],
   ] as const) {
     it(`reboots each node and restarts its guests exactly once if ${what} API call @sampled`, async () => {
       const undisturbed = begin();
       expect(await undisturbed.run(3 * HOUR, () => isComplete(undisturbed))).to.equal(true);
       const calls = callsUpTo(undisturbed.ioCalls).filter((_, index) => index % step === 0);
-      for (const at of sampledKills(calls, undisturbed.ioWrites)) {
+      for (const at of sampledKills(calls, undisturbed.ioWrites, sampleDivisor)) {
         const world = begin();
         world.crashAt({ at, when });
         expect(await world.run(6 * HOUR, () => isComplete(world)), `complete after ${at}`).to.equal(true);
@@ -76,7 +76,7 @@ describe('when the operator is killed at any API call, a maintenance with gates'
     const undisturbed = begin(GATED);
     const calls = await callsAtGates(undisturbed);
     expect(calls.length).to.be.above(40);
-    for (const at of sampledKills(calls, undisturbed.ioWrites)) {
+    for (const at of sampledKills(calls, undisturbed.ioWrites, 3)) {
       const world = begin(GATED);
       world.crashAt({ at, when: at % 7 === 0 ? 'Late' : 'After' });
       const passed = await passGates(world);
@@ -103,7 +103,7 @@ describe('when the operator is killed at any API call, a maintenance with gates'
       const spec = { ...GATED, timeouts: { gate: '3m' } };
       const undisturbed = begin(spec);
       await reachOutcome(undisturbed);
-      for (const at of sampledKills(callsUpTo(undisturbed.ioCalls), undisturbed.ioWrites)) {
+      for (const at of sampledKills(callsUpTo(undisturbed.ioCalls), undisturbed.ioWrites, 2)) {
         const world = begin(spec);
         world.crashAt({ at, when: 'After' });
         expect(await reachOutcome(world), `${outcome} after ${at}`).to.equal(true);

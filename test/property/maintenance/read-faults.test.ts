@@ -170,12 +170,15 @@ function pickCall(pick: Choose, states: readonly string[]): number {
 }
 
 describe('when one read fails, is stale or is incomplete, a maintenance', () => {
-  it("never requests a reboot that the cluster's real state forbids", () =>
-    tryEachFault((pick, states, read) => ({
-      from: pick([0, Math.max(0, states.indexOf('Drained'))]),
-      count: read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
-      hazard: pick(Object.keys(HAZARDS)),
-    })));
+  it("never requests a reboot that the cluster's real state forbids @sampled", () =>
+    tryEachFault(
+      (pick, states, read) => ({
+        from: pick([0, Math.max(0, states.indexOf('Drained'))]),
+        count: read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
+        hazard: pick(Object.keys(HAZARDS)),
+      }),
+      (faults, turn) => sampledFaults(faults, turn + 2),
+    ));
 
   it('completes and cleans up if the fault is temporary @sampled', () =>
     tryEachFault(

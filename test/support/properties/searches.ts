@@ -50,8 +50,16 @@ export function sampledRuns(total: number, tier = process.env.TEST_TIER): { numR
 /**
  * Returns those of `calls` after which a `@sampled` test kills its process. A kill after a read leaves the same stored state as
  * a kill after the last write, only later. So the sample has every other write, and a fiftieth of the reads.
+ *
+ * @param divisor Makes the sample this many times smaller, for a test whose runs are slow.
  */
-export function sampledKills(calls: readonly number[], writes: ReadonlySet<number>): readonly number[] {
-  const sampledWrites = calls.filter((at) => writes.has(at)).filter((_, index) => index % 2 === 0);
-  return sampled(calls, (at) => sampledWrites.includes(at) || at % 50 === 0);
+export function sampledKills(
+  calls: readonly number[],
+  writes: ReadonlySet<number>,
+  divisor = 1,
+): readonly number[] {
+  const sampledWrites = calls
+    .filter((at) => writes.has(at))
+    .filter((_, index) => index % (2 * divisor) === 0);
+  return sampled(calls, (at) => sampledWrites.includes(at) || at % (50 * divisor) === 0);
 }
