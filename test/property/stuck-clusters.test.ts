@@ -8,7 +8,7 @@ import { drawOneCause } from '../support/stuck/one-cause.ts';
 import { isRelief } from '../support/stuck/relief.ts';
 import { drawSite, type Site } from '../support/stuck/stuck-site.ts';
 
-const KEPT_SEEDS = { core: [1], extended: [2, 3, 4] };
+const KEPT_SEEDS = { core: [1], extended: [2], search: [3, 4] };
 const SEEDS = Number(process.env.STUCK_SEEDS ?? 30);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);

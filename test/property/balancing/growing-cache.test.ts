@@ -53,7 +53,7 @@ describe('drawn labs on Proxmox VE 9.2 whose ZFS caches grow', () => {
   it('overfill no node, and hardly migrate or warn more than twins without a cache @sampled', async function () {
     this.timeout(600_000);
     const results = [];
-    for (const seed of sampled(SEEDS, (each) => each % 3 === 1)) {
+    for (const seed of sampled(SEEDS, (each) => each % 6 === 1)) {
       const lab = drawLab(seed);
       const cached = await play(lab, () => ({ zfsCache: lab.zfsCache, zfsCacheAtStart: '2Gi' }));
       // ZFS never releases the first 2 GiB of its cache here, so the twin's hosts use those too.

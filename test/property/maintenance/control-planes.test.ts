@@ -7,7 +7,7 @@ import { taggedSeeds } from '../../support/properties/searches.ts';
 
 const FIRST_DRAWN_SEED = 100 * Number(process.env.PROPERTY_SEED ?? 1);
 const SEEDS = taggedSeeds(
-  { extended: [1, 2], search: [6, 7, 8, 9] },
+  { extended: [1], search: [2, 6, 7, 8, 9] },
   Array.from({ length: 24 }, (_, at) => FIRST_DRAWN_SEED + at),
 );
 

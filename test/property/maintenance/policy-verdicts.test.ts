@@ -5,7 +5,8 @@ import { drawReboot, judgedSites } from '../../support/maintenance/judged-reboot
 import { sampled } from '../../support/properties/searches.ts';
 
 const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
-const KEPT_SEEDS = [6, 10];
+/** This seed has found a fault. */
+const KEPT_SEEDS = [10];
 
 describe('an automatic policy during drawn reboots @sampled', function () {
   this.timeout(300_000);

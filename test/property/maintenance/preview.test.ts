@@ -67,7 +67,7 @@ describe('the preview of a reboot on an undisturbed cluster', () => {
   let world: RebootWorld;
   afterEach(() => world.close());
 
-  for (const [seed, tier] of taggedSeeds({ extended: [1, 2] }, DRAWN_SEEDS)) {
+  for (const [seed, tier] of taggedSeeds({ extended: [1], search: [2] }, DRAWN_SEEDS)) {
     it(`predicts whether the reboot completes, and names every guest that goes down or leaves a node that it is tied to (seed ${seed})${tier}`, async () => {
       const { scenario, spec } = randomCase(seed);
       world = await openRebootWorld(scenario, { seed, spec: { ...spec, suspend: true } });

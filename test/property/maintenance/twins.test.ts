@@ -4,7 +4,7 @@ import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { drawTwinLab, playTwin, RESTART } from '../../support/maintenance/twin-labs.ts';
 import { taggedSeeds } from '../../support/properties/searches.ts';
 
-const KEPT_SEEDS = { extended: [1, 4, 8, 15, 21, 27, 30], search: [3, 6, 10, 16, 22, 28, 33] };
+const KEPT_SEEDS = { extended: [1, 4, 8, 15, 21, 30], search: [3, 6, 10, 16, 22, 27, 28, 33] };
 const SEEDS = Number(process.env.TWIN_SEEDS ?? 80);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);

@@ -7,7 +7,7 @@ import { type SteadyCluster, steadyCluster } from '../../../../support/closed-lo
 
 /** Equal VMs on Proxmox VE 8, and large guests on small nodes with KSM. */
 const CORE_SEEDS = [17];
-const EXTENDED_SEEDS = [12];
+const SEARCH_SEEDS = [12];
 /**
  * Full nodes that only an exchange relieves, a saturated node whose relief comes last in a long plan for the balance, and two
  * clusters with a second round.
@@ -18,11 +18,15 @@ const REGRESSION_SEEDS = [81, 31, 1015, 1018];
  * KSM goes on saving. The better placement needs a guest to return, so it has to wait for a day.
  */
 const CORRECTED_SEEDS = [14, 16];
+/** Each of these seeds repeats the kind of another seed in its list, so it runs as a search. */
+const REPEATING_SEEDS = [1015, 16];
+
+const tierOfSeed = (seed: number) => (REPEATING_SEEDS.includes(seed) ? ' @search' : ' @extended');
 
 describe('the whole operator with Optimize under steady load, judged by the true state of the cluster', () => {
   const start = balancedClusters();
 
-  function itBalances(name: string, cluster: SteadyCluster, tier = ' @extended'): void {
+  function itBalances(name: string, cluster: SteadyCluster, tier: string): void {
     it(`comes to rest for good, with real gains and no missed cure: ${name}, ${cluster.title}${tier}`, async () => {
       const world = await start(cluster.scenario);
       const wasSaturated = world.nodes().some(({ cpu }) => cpu > 1);
@@ -50,15 +54,16 @@ describe('the whole operator with Optimize under steady load, judged by the true
   }
 
   for (const seed of CORE_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD), '');
-  for (const seed of [...EXTENDED_SEEDS, ...REGRESSION_SEEDS])
-    itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD));
+  for (const seed of SEARCH_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD), ' @search');
+  for (const seed of REGRESSION_SEEDS)
+    itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD), tierOfSeed(seed));
   for (const seed of LOT_SEEDS.filter((each) => !CORRECTED_SEEDS.includes(each)))
     itBalances(`seed ${seed}`, steadyCluster(seed), ' @search');
 
   for (const seed of CORRECTED_SEEDS) {
     const cluster = steadyCluster(seed);
 
-    it(`corrects an estimate once guests may return, gains with each plan, and then rests: seed ${seed}, ${cluster.title} @extended`, async () => {
+    it(`corrects an estimate once guests may return, gains with each plan, and then rests: seed ${seed}, ${cluster.title}${tierOfSeed(seed)}`, async () => {
       const world = await start(cluster.scenario);
 
       const first = await balanceUntilRest(world);
