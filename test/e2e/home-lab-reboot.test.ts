@@ -70,7 +70,7 @@ describe('a maintenance with kubectl cslb in a home lab', function () {
 
   const exported = async (words: string) => parse((await world.run(`${words} --export`)).stdout).spec;
 
-  it('reboots a firewall with its node, and brings back the guests of its private bridge', async () => {
+  it('reboots a firewall with its node, and brings back the guests of its private bridge @search', async () => {
     world = await openQuickCommandWorld(withFirewall());
     expect(await expectComplete('reboot')).to.include('shut down 100 vm-100');
     const home = world

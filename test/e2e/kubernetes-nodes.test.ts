@@ -236,7 +236,7 @@ describe('the operator that reboots the host of a Kubernetes node', () => {
 
   after(() => lab.close());
 
-  it('evicts its pods within their budget, shuts it down, starts it and uncordons it once, though it is killed @extended', async () => {
+  it('evicts its pods within their budget, shuts it down, starts it and uncordons it once, though it is killed @search', async () => {
     const name = `${lab.namespace}-worker`;
     const create = (object: object) => lab.kubectl(['create', '--filename', '-'], JSON.stringify(object));
     const conditions = [{ type: 'Ready', status: 'True' }];

@@ -22,8 +22,8 @@ const SETTINGS: Readonly<Record<Exclude<keyof typeof ORDINARY_CLUSTERS, 'ha-pref
   'containers-and-usb-backup': { migration: RESTART },
 };
 
-/** CI keeps the small clusters with containers and local disks, and the two cases with HA below. */
-const SEARCHED_CLUSTERS = ['ceph-vms', 'ceph-ha', 'nfs', 'mixed-with-gpu'];
+/** CI compares both programs on the small cluster with containers. It reboots k3s-on-zfs in a test of its own. */
+const SEARCHED_CLUSTERS = ['ceph-vms', 'ceph-ha', 'nfs', 'k3s-on-zfs', 'mixed-with-gpu'];
 
 /** Returns the order of the reboots, the nodes that each guest has left, and where and how the guests are now. */
 function outcomeOf({ cluster }: Simulator) {
@@ -119,7 +119,7 @@ describe('kubectl cslb reboot with a default policy', function () {
     });
   }
 
-  it('names the HA setting that the cluster ha-preferred-node needs before any node starts, and completes once it is set', async () => {
+  it('names the HA setting that the cluster ha-preferred-node needs before any node starts, and completes once it is set @search', async () => {
     world = await openQuickCommandWorld(ORDINARY_CLUSTERS['ha-preferred-node']);
     const { code, text } = await world.run('reboot', { typed: ['y'] });
     expect(code).to.equal(3);

@@ -4,7 +4,11 @@ import { expect } from 'chai';
 import { findCondition } from '../../src/api/condition-updates.ts';
 import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import {
+  type CommandWorld,
+  openCommandWorld,
+  openQuickCommandWorld,
+} from '../support/maintenance/command-world.ts';
 import { container, ON_ZFS, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 import { argoCdVerdict } from '../support/third-party/argo-cd-health.ts';
 import { kstatus } from '../support/third-party/kstatus.ts';
@@ -29,19 +33,21 @@ spec:
   migration: {containers: Restart, localDisks: true}
 `;
 
+let world: CommandWorld;
+
+const guestsOfNode = () =>
+  world
+    .simulator()
+    .cluster.guests()
+    .flatMap(({ vmid, node }) => (node === 'pve3' ? [vmid] : []));
+
 describe('the repair of a node, with a real API server,', function () {
   this.timeout(600_000);
-  let world: CommandWorld;
   beforeEach(async () => {
     world = await openCommandWorld(ordinaryCluster(GUESTS));
   });
   afterEach(() => world.close());
 
-  const guestsOfNode = () =>
-    world
-      .simulator()
-      .cluster.guests()
-      .flatMap(({ vmid, node }) => (node === 'pve3' ? [vmid] : []));
   const condition = async (type: 'Ready' | 'Complete') =>
     findCondition((await world.maintenances())[0]?.status?.conditions, type);
   const kubectl = async (words: readonly string[], input?: string) =>
@@ -101,30 +107,7 @@ describe('the repair of a node, with a real API server,', function () {
     expect(text).to.not.include('stays empty');
   });
 
-  it("exits with 3 if a guest stays away, and keeps that guest's home through another drain", async () => {
-    await world.run(DRAIN);
-    world.simulator().control.configureGuest(300, { hostpci0: '0000:01:00' });
-    const { code, text } = await world.run('drain --end --return');
-    expect([code, guestsOfNode()], text).to.deep.equal([3, [301]]);
-    expect(text).to.include('300 vm-300 did not return: ').and.include('/qemu/300/migrate --target pve3');
-    expect((await world.run('drain --end --return')).code).to.equal(3);
-    expect([(await world.run(DRAIN)).code, guestsOfNode()]).to.deep.equal([0, []]);
-    world.simulator().control.configureGuest(300, { hostpci0: undefined });
-    const second = await world.run('drain --end --return');
-    expect([second.code, guestsOfNode()], second.text).to.deep.equal([0, [300, 301]]);
-  });
-
-  it('repeats a return that has left a guest away if the command is run again', async () => {
-    await world.run(DRAIN);
-    const { control } = world.simulator();
-    control.configureGuest(300, { hostpci0: '0000:01:00' });
-    expect((await world.run('drain --end --return')).code).to.equal(3);
-    control.configureGuest(300, { hostpci0: undefined });
-    const { code, text } = await world.run('drain --end --return');
-    expect([code, guestsOfNode()], text).to.deep.equal([0, [300, 301]]);
-  });
-
-  it('drains the node again if the commit of a return is reverted, and then takes a second return', async () => {
+  it('drains the node again if the commit of a return is reverted, and then takes a second return @search', async () => {
     const returning = MANIFEST.replace('Drain', 'Return');
     for (const [manifest, guests] of [
       [MANIFEST, []],
@@ -192,5 +175,36 @@ describe('the repair of a node, with a real API server,', function () {
     await world.pass(MINUTE_MS);
     expect((await world.maintenances()).map(({ metadata }) => metadata.name)).to.deep.equal(['fan']);
     expect(guestsOfNode()).to.deep.equal([]);
+  });
+});
+
+describe('the repair of a node, with an API server in memory,', function () {
+  this.timeout(600_000);
+  beforeEach(async () => {
+    world = await openQuickCommandWorld(ordinaryCluster(GUESTS));
+  });
+  afterEach(() => world.close());
+
+  it("exits with 3 if a guest stays away, and keeps that guest's home through another drain", async () => {
+    await world.run(DRAIN);
+    world.simulator().control.configureGuest(300, { hostpci0: '0000:01:00' });
+    const { code, text } = await world.run('drain --end --return');
+    expect([code, guestsOfNode()], text).to.deep.equal([3, [301]]);
+    expect(text).to.include('300 vm-300 did not return: ').and.include('/qemu/300/migrate --target pve3');
+    expect((await world.run('drain --end --return')).code).to.equal(3);
+    expect([(await world.run(DRAIN)).code, guestsOfNode()]).to.deep.equal([0, []]);
+    world.simulator().control.configureGuest(300, { hostpci0: undefined });
+    const second = await world.run('drain --end --return');
+    expect([second.code, guestsOfNode()], second.text).to.deep.equal([0, [300, 301]]);
+  });
+
+  it('repeats a return that has left a guest away if the command is run again', async () => {
+    await world.run(DRAIN);
+    const { control } = world.simulator();
+    control.configureGuest(300, { hostpci0: '0000:01:00' });
+    expect((await world.run('drain --end --return')).code).to.equal(3);
+    control.configureGuest(300, { hostpci0: undefined });
+    const { code, text } = await world.run('drain --end --return');
+    expect([code, guestsOfNode()], text).to.deep.equal([0, [300, 301]]);
   });
 });

@@ -8,13 +8,22 @@ const CORE_SCENARIOS = ['balances', 'outside-window', 'ha-moves', 'failed-migrat
 /** These scenarios write the main parts of each status, or depend on the API server. The others have one in memory. */
 const ON_REAL_SERVER = [
   ...['balances', 'optimize', 'approve', 'ha-moves', 'failed-migration'],
-  ...['drain', 'reboots', 'reboot-gates', 'reboot-fails', 'bad-target'],
+  ...['drain', 'reboots', 'reboot-gates', 'bad-target'],
   ...['leadership-uncertain', 'policy-deleted', 'status-wiped'],
+];
+/** These slow scenarios repeat with the whole operator what quicker tests of CI show. */
+const SEARCHED_SCENARIOS = [
+  'reboot-backup-while-emptying',
+  'reboot-each-window',
+  'reboot-joins-control-plane',
+  'reboot-pinned-kernel',
+  'reboot-zfs-stated',
 ];
 
 describe('scenarios', () => {
   for (const { name, scenario } of readScenarios()) {
-    it(`${name}: ${scenario.title}${CORE_SCENARIOS.includes(name) ? '' : ' @extended'}`, async () => {
+    const slowTier = SEARCHED_SCENARIOS.includes(name) ? ' @search' : ' @extended';
+    it(`${name}: ${scenario.title}${CORE_SCENARIOS.includes(name) ? '' : slowTier}`, async () => {
       const openPlace = ON_REAL_SERVER.includes(name) ? onRealServer : inMemory;
       const place = await openPlace(`scenario-${name}`);
       const world = await openScenarioWorld(scenario, place);
