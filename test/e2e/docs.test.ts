@@ -8,6 +8,7 @@ import { createTestNamespace, sharedControlPlane } from '../support/control-plan
 import { installCrds } from '../support/crds/install-crds.ts';
 import { blocksOf } from '../support/documentation/documented-blocks.ts';
 import { DOCUMENTED_MANIFESTS } from '../support/documentation/documented-manifests.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 
 // The installed API versions. Those of Flux, Argo CD and other projects are missing.
 const KNOWN: ReadonlySet<unknown> = new Set(['v1', API_VERSION]);
@@ -21,6 +22,9 @@ const EXAMPLES = Map.groupBy(
   ),
   ({ page }) => page,
 );
+
+/** The last test stores these files, so CI does without their dry runs. */
+const isExampleFile = (page: string) => /^examples\/[\w-]+\.yaml$/.test(page);
 
 describe('the examples of the documentation, on an API server', () => {
   let namespace: string;
@@ -45,7 +49,7 @@ describe('the examples of the documentation, on an API server', () => {
   }
 
   for (const [page, examples] of EXAMPLES) {
-    it(`can be applied: ${page}`, async () => {
+    it(`can be applied: ${page}${searchUnless(!isExampleFile(page))}`, async () => {
       const objects = examples.map(({ object }) => here(object));
       const stdout = await kubectl(['apply', '--dry-run=server', '--filename=-'], objects);
       expect(stdout.trim().split('\n')).to.have.lengthOf(objects.length);
@@ -59,7 +63,7 @@ describe('the examples of the documentation, on an API server', () => {
       [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'pve-cslb-system' } }],
     );
     const files = [...EXAMPLES.keys()]
-      .filter((page) => /^examples\/[\w-]+\.yaml$/.test(page))
+      .filter(isExampleFile)
       .map((page) => `--filename=${fileURLToPath(new URL(`../../${page}`, import.meta.url))}`);
     await kubectl(['apply', scope, ...files]);
     const stored = await kubectl(['delete', 'pve,bpol,nmaint', '--all', scope, '--output=name']);

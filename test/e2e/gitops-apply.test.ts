@@ -12,6 +12,7 @@ import {
   pveCluster,
   stateOf,
 } from '../support/lab/lab-objects.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import {
   type AppliedObject,
   ARGO_CD,
@@ -71,7 +72,7 @@ for (const tool of [FLUX, ARGO_CD]) {
         expect(holdersOf(object)).to.deep.equal([`${fieldManager} by Apply: spec`, OPERATOR]);
       });
 
-      it('follows a change in Git, and back', async () => {
+      it('follows a change in Git, and back @search', async () => {
         await lab.addCluster('change', skewedCluster('change'));
         await manager.apply(manifest('change', { mode: 'DryRun' }));
         const observed = (state: string) =>
@@ -89,7 +90,7 @@ for (const tool of [FLUX, ARGO_CD]) {
         expect(last.status?.observedGeneration).to.equal(3);
       });
 
-      it('is suspended by a line in Git, and resumed by its removal', async () => {
+      it('is suspended by a line in Git, and resumed by its removal @search', async () => {
         const cluster = await lab.addCluster('paused', skewedCluster('paused'));
         await manager.apply(manifest('paused', { suspend: true }));
         await lab.policyWhen(
@@ -139,7 +140,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(stored.metadata).to.not.have.any.keys('annotations', 'labels', 'finalizers');
     });
 
-    it('is reverted after a manual edit, and the operator follows both changes', async () => {
+    it(`is reverted after a manual edit, and the operator follows both changes${searchUnless(tool === FLUX)}`, async () => {
       await lab.addCluster('drift', skewedCluster('drift'));
       const wanted = manifest('drift', { mode: 'DryRun', tolerance: '20%' });
       await manager.apply(wanted);
@@ -173,7 +174,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(object.spec).to.include({ maxMigrations: takesOverFromKubectl ? 5 : 1 });
     });
 
-    it('keeps the approval of the printed command through a sync, and gets no annotation from the operator', async () => {
+    it(`keeps the approval of the printed command through a sync, and gets no annotation from the operator${searchUnless(tool === FLUX)}`, async () => {
       const cluster = await lab.addCluster('asked', skewedCluster('asked'));
       const wanted = manifest('asked', { mode: 'Approve' }, { annotations: { team: 'platform' } });
       await manager.apply(wanted);

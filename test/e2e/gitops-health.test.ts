@@ -23,6 +23,7 @@ import {
   stateOf,
 } from '../support/lab/lab-objects.ts';
 import { rebootCluster } from '../support/maintenance/reboot-cluster.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import { type ArgoCdHealth, argoCdVerdict } from '../support/third-party/argo-cd-health.ts';
 import { documentedExpressions, fluxVerdict } from '../support/third-party/flux-health.ts';
 import { createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
@@ -101,8 +102,11 @@ describe('a GitOps health check', () => {
     ],
   ];
 
+  // test/repo/docs/health.test.ts judges all of these states without an operator.
+  const statesInCi = ['True DryRun', 'True Suspended'];
+
   for (const [index, [what, ready, spec, judgements = IN_ORDER]] of good.entries()) {
-    it(`sees that a policy is healthy when it is ${what}`, async () => {
+    it(`sees that a policy is healthy when it is ${what}${searchUnless(statesInCi.includes(ready))}`, async () => {
       const name = `good-${index}`;
       await addPolicy(name, { cluster: 'calm', ...spec });
       expect(await judge(await policyThat(name, ready))).to.deep.equal(judgements);
@@ -184,7 +188,7 @@ describe('a GitOps health check', () => {
     expect(await judge(await policyThat('astray', 'False ClusterNotFound'))).to.deep.equal(UNSEEN);
   });
 
-  it("sees a stop outlast Flux's syncs, also one that removes the manifest's last annotation", async () => {
+  it("sees a stop outlast Flux's syncs, also one that removes the manifest's last annotation @search", async () => {
     const flux = createGitOpsManager(lab, FLUX);
     const manifest = balancePolicy(lab.named('synced'), { cluster: 'calm', mode: 'DryRun', suspend: false });
     await flux.apply({ ...manifest, metadata: { ...manifest.metadata, annotations: { note: 'first' } } });
@@ -245,7 +249,7 @@ describe('a GitOps health check', () => {
     await lab.patch(PVE_CLUSTERS, 'lacking', { metadata: { finalizers: null } });
   });
 
-  it('sees that a cluster is unhealthy for a while, and its policies with it', async () => {
+  it('sees that a cluster is unhealthy for a while, and its policies with it @search', async () => {
     calm.simulator.control.setQuorate(false);
     expect(await judge(await clusterThat('calm', 'False NotQuorate'))).to.deep.equal(RETRIED);
     expect(await judge(await policyThat('dry', 'False ClusterNotReady'))).to.deep.equal(RETRIED);

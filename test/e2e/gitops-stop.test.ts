@@ -13,6 +13,7 @@ import {
   stateOf,
 } from '../support/lab/lab-objects.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import { ARGO_CD, createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
 
 // The interval is so long that only a change can cause an evaluation.
@@ -51,7 +52,7 @@ describe('a person who works on a policy that Flux syncs', () => {
     await lab.policyWhen('held', 'migrates', () => cluster.migrateRequests() === 1);
   });
 
-  it('does not resume a stopped policy that a later commit has suspended', async () => {
+  it('does not resume a stopped policy that a later commit has suspended @search', async () => {
     await lab.addCluster('both', skewedCluster('both'));
     await sync('both', { mode: 'DryRun' });
     await kubectl('cslb suspend both');
@@ -72,7 +73,7 @@ describe('a person who works on a policy that Flux syncs', () => {
     beforeEach(() => lab.kubectl(['delete', 'bpol,nmaint', '--all']));
 
     for (const tool of [FLUX, ARGO_CD]) {
-      it(`cannot resume, even twice, what ${tool.fieldManager} has suspended during the stop`, async () => {
+      it(`cannot resume, even twice, what ${tool.fieldManager} has suspended during the stop${searchUnless(tool === FLUX)}`, async () => {
         const manager = createGitOpsManager(lab, tool);
         await manager.apply(manifest('once'));
         await seen('once');
@@ -87,7 +88,7 @@ describe('a person who works on a policy that Flux syncs', () => {
       });
     }
 
-    it('keeps the spec.suspend that a person has set before a stop, also after its end', async () => {
+    it('keeps the spec.suspend that a person has set before a stop, also after its end @search', async () => {
       await createGitOpsManager(lab, ARGO_CD).apply(manifest('own'));
       await seen('own');
       await lab.kubectl(['patch', 'nmaint/own', '--type=merge', '-p', '{"spec":{"suspend":true}}']);

@@ -30,6 +30,11 @@ const withRecreatedPolicy = editing('BalancePolicy', ({ status: _, metadata, ...
 
 /** CI upgrades from the last release, and from each release that first stored a format. */
 const RELEASES_IN_CI = ['7f9d7f4', '0ecce1a', '1905cd4', '23be6e9', 'af43b06', LAST_RELEASE];
+/** Of these slow situations, CI leaves out the recordings whose statuses have no further field. */
+const REPEATED_SITUATIONS: Readonly<Record<string, readonly string[]>> = {
+  migrating: ['0ecce1a', '1905cd4', '23be6e9'],
+  maintained: ['1905cd4', '23be6e9'],
+};
 
 for (const release of readReleases()) {
   const tier = releaseTag(release.name) + searchUnless(RELEASES_IN_CI.includes(release.name));
@@ -50,7 +55,8 @@ for (const release of readReleases()) {
       change?: (situation: Situation) => Situation,
     ): void {
       if (!untested.delete(name)) return;
-      it(title, async () => {
+      const isRepeated = REPEATED_SITUATIONS[name]?.includes(release.name);
+      it(title + searchUnless(!isRepeated), async () => {
         world = await openLab(release, name, change);
         await expectWholeStatuses();
         ready = await readiness();

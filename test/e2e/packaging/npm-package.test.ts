@@ -23,6 +23,7 @@ import { TWO_MOVES } from '../../support/commands/two-moves.ts';
 import { blocksOf } from '../../support/documentation/documented-blocks.ts';
 import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const PROJECT = fileURLToPath(new URL('../../../', import.meta.url));
 /** The only files of the checkout that an installation needs. */
@@ -108,6 +109,8 @@ const CASES = [...OLDER_NODES, process.versions.node]
 for (const { version, name, install } of CASES) {
   // CI keeps the oldest and the newest Node.
   const tier = version === OLDER_NODES[1] ? ' @search' : '';
+  // Every installation has the same program, so CI tries all of its names in only one.
+  const repeated = searchUnless(install === installTarball && version === OLDER_NODES[0]);
   describe(`the npm package from ${name}, on Node ${version}${tier}`, () => {
     const labs = liveLabs();
     const SKEWED = vectorNamed('skew-1001');
@@ -157,7 +160,7 @@ for (const { version, name, install } of CASES) {
       expect(plan.migrations).to.not.have.length(0);
     });
 
-    it('balances a cluster, and prints nothing with -q', async () => {
+    it(`balances a cluster, and prints nothing with -q${repeated}`, async () => {
       expect(await run('node', ['--version'], searchPath)).to.equal(`v${version}\n`);
       const { simulator, env } = await labs.start();
       const args = ['balance', '-q', '--no-wait', '--strategy', 'Optimize', '--max-migrations', '1'];
@@ -171,11 +174,11 @@ for (const { version, name, install } of CASES) {
       }
     });
 
-    it('also runs under the name of the tool that it replaces', async () => {
+    it(`also runs under the name of the tool that it replaces${repeated}`, async () => {
       expect(await run('pve-cslb', ['--help'], searchPath)).to.match(/^Usage: cslb balance/);
     });
 
-    it('falls back to localhost only under the name pve-cslb', async () => {
+    it(`falls back to localhost only under the name pve-cslb${repeated}`, async () => {
       // Without a password, neither command connects.
       const errorOf = async (command: string, ...args: readonly string[]) =>
         (await runCommand(command, args, { PATH: searchPath })).stderr;
@@ -220,13 +223,13 @@ for (const { version, name, install } of CASES) {
         });
       });
 
-    it('is a plugin that kubectl finds', async () => {
+    it(`is a plugin that kubectl finds${repeated}`, async () => {
       const kubectl = join(await ensureControlPlane(process.env), 'kubectl');
       expect(await run(kubectl, ['cslb', '--help'], searchPath)).to.match(/^kubectl cslb /);
       expect(await run(kubectl, ['__complete', 'cslb', 'reb'], searchPath)).to.match(/^reboot\t/);
     });
 
-    it('knows each of its names if a wrapper script starts the file, as on Windows', async () => {
+    it(`knows each of its names if a wrapper script starts the file, as on Windows${repeated}`, async () => {
       const start = (name: string, word: string) =>
         run('node', [realpathSync(join(commands, name)), word], searchPath);
       expect(await start('kubectl-cslb', '--help')).to.match(/^kubectl cslb /);
