@@ -75,7 +75,7 @@ describe('the reflector, on a real API server', () => {
     expect(changes).to.deep.equal(['Added a 1', 'Added b 1', 'Updated a 2', 'Deleted a 2']);
   });
 
-  it('survives an API server that is killed and restarted, and misses nothing', async () => {
+  it('survives an API server that is killed and restarted, and misses nothing @search', async () => {
     await apply('kept', 1);
     await apply('gone', 1);
     const { reflector, changes, logger } = await start();

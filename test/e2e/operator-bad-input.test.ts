@@ -7,6 +7,7 @@ import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.t
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { authority, conditionOf, credentials, pveCluster, stateOf } from '../support/lab/lab-objects.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
+import { sampled } from '../support/properties/searches.ts';
 
 describe('bad input has a reason of its own, moves nothing, and the operator recovers when its cause goes:', () => {
   let lab: Lab;
@@ -78,10 +79,19 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       expect(status?.missingPrivileges).to.deep.equal(['VM.Migrate on /vms']);
     });
 
-    it('none of them has moved anything, all of them recover, and then do their job', async () => {
+    it('none of them has moved anything, all of them recover, and then do their job @sampled', async () => {
       for (const { cluster } of places.values()) expect(cluster.migrateRequests()).to.equal(0);
-      await Promise.all(BAD_INPUTS.map((input) => input.mend(placeOf(input))));
-      for (const { name } of BAD_INPUTS) {
+      const inputs = sampled(BAD_INPUTS, ({ name }) =>
+        ['no-secret', 'wrong-token', 'wrong-ca'].includes(name),
+      );
+      for (const { name, reason } of inputs)
+        await lab.clusterWhen(
+          name,
+          'is not ready',
+          (current) => stateOf(current, 'Ready') === `False ${reason}`,
+        );
+      await Promise.all(inputs.map((input) => input.mend(placeOf(input))));
+      for (const { name } of inputs) {
         const cluster = await lab.clusterWhen(
           name,
           'is ready',

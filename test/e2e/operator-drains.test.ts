@@ -1,4 +1,4 @@
-// @extended: It is slow.
+// @search: It repeats with the operator's process what the scenarios drain and drain-misspelled check.
 
 import { expect } from 'chai';
 import { BALANCE_POLICIES } from '../../src/resources/kinds.ts';

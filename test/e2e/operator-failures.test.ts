@@ -1,4 +1,4 @@
-// @extended: It is slow.
+// @search: It repeats with the operator's process what the scenarios failed-migration and refused check.
 
 import { expect } from 'chai';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';

@@ -82,7 +82,7 @@ describe('the operator, killed with SIGKILL and started again,', () => {
     expect(cluster.simulator.cluster.violations()).to.deep.equal([]);
   }
 
-  it('after the intent, before the request: has not started, and does not start it @extended', async () => {
+  it('after the intent, before the request: has not started, and does not start it', async () => {
     notSent.clock.leap(120_000);
     const { status } = await expectOneOutcome('not-sent', 'NotStarted');
     expect(notSent.migrateRequests()).to.equal(0);
@@ -104,13 +104,13 @@ describe('the operator, killed with SIGKILL and started again,', () => {
     expectOneTask(sent);
   });
 
-  it('after the end, before it was recorded: records it once @extended', async () => {
+  it('after the end, before it was recorded: records it once', async () => {
     const { status } = await expectOneOutcome('ended', 'Succeeded');
     expect(status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
     expectOneTask(ended);
   });
 
-  it('after the end was recorded, before it knew: does not record it again @extended', async () => {
+  it('after the end was recorded, before it knew: does not record it again', async () => {
     const { status } = await expectOneOutcome('recorded', 'Succeeded');
     expect(status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
     expectOneTask(recorded);

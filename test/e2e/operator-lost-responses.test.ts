@@ -1,4 +1,4 @@
-// @extended: It repeats with a real API server what quicker tests check.
+// @search: It repeats with the operator's process what the scenarios lost-answer and lost-request check.
 
 import { expect } from 'chai';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';

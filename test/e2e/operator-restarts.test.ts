@@ -89,7 +89,7 @@ describe('during a migration', () => {
     expect(operator.isRunning()).to.equal(true);
   });
 
-  it('etcd may restart: nothing is lost, nothing is done twice', async () => {
+  it('etcd may restart: nothing is lost, nothing is done twice @search', async () => {
     const running = await add('stored');
     await lab.policyWhen('stored', 'is migrating', isRunning);
     const beginning = await startHeld('storing');

@@ -201,6 +201,9 @@ describe('the web UI, in a real browser,', () => {
       return open(opened.address);
     }
 
+    const setStop = (time: string | null) =>
+      lab.patch(BALANCE_POLICIES, 'lab', { metadata: { annotations: { [STOPPED]: time } } });
+
     before(async () => {
       lab = await openLab('page');
       people = await addUsers(lab);
@@ -289,7 +292,8 @@ describe('the web UI, in a real browser,', () => {
       expect(await live.close()).to.equal(0);
     });
 
-    it('shows the age of its data while the API server is down, and then recovers', async () => {
+    it('shows the age of its data while the API server is down, and then recovers @search', async () => {
+      await setStop(new Date().toISOString());
       const { page } = await openAs('viewer');
       await headline(page, /is stopped/);
       await lab.killApiServer();
@@ -297,11 +301,12 @@ describe('the web UI, in a real browser,', () => {
       await page.getByText(/^Stale data since \d\d:\d\d\.$/).waitFor();
       await lab.restartApiServer();
       await page.getByText('Stale data').waitFor({ state: 'hidden', timeout: 120_000 });
-      await lab.patch(BALANCE_POLICIES, 'lab', { metadata: { annotations: { [STOPPED]: null } } });
+      await setStop(null);
       await headline(page, /^lab(?!.*stopped)/);
     });
 
     it('calls its data stale after an outage of the API server until new data has arrived', async () => {
+      await setStop(null);
       // The watches back off for longer than a probe, as after a long outage, until the test ends their wait.
       const backoff = Promise.withResolvers<void>();
       let probeCount = 0;

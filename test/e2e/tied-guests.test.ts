@@ -33,7 +33,7 @@ describe("the README's policy, in a cluster with guests of Terraform and a backu
   });
   after(() => lab.close());
 
-  it('balances the cluster with the other guests once its plan is approved', async () => {
+  it('balances the cluster with the other guests once its plan is approved @search', async () => {
     const pve = await lab.addCluster('lab', crowdedCluster());
     lab.startOperator();
     const policy = /# policy\.yaml\n([^`]+)/.exec(readFileSync('README.md', 'utf8'))?.[1] ?? '';
