@@ -3,9 +3,9 @@ import type { Condition } from '../api/generated/condition.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { APPROVE } from '../api/resource.ts';
 import { decisionOf, hasEmergencyStop, isSuspended } from '../api/suspension.ts';
+import { cpuReliefNodes } from '../balancing/model/plan-basis.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
-import { cpuReliefNodes } from '../policy/evaluation/kept-relief.ts';
 import { isSuspendedByTool } from '../resources/deployment-tools.ts';
 import type { StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
 

@@ -70,6 +70,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/policy/evaluation/replay-plan.ts',
       'src/policy/evaluation/waiting-plan.ts',
       'src/policy/evaluation/kept-relief.ts',
+      'src/balancing/model/plan-basis.ts#cpuReliefNodes',
     ],
     tests: [
       'test/unit/policy/evaluation/{plan-obstacles,review-plan,waiting-plan}.test.ts',

@@ -34,3 +34,8 @@ export function coversBasis(basis: PlanBasis, other: PlanBasis): boolean {
     other.relieves.every(({ node }) => relievesNode(basis, node))
   );
 }
+
+/** Returns the nodes whose CPU a plan relieves. */
+export function cpuReliefNodes(basis: Pick<PlanBasis, 'relieves'> | undefined): readonly string[] {
+  return (basis?.relieves ?? []).filter(({ resource }) => resource === 'cpu').map(({ node }) => node);
+}

@@ -1,7 +1,7 @@
+import { cpuReliefNodes } from '../../balancing/model/plan-basis.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { describeMovedGuest } from '../../migrations/record/companions.ts';
-import { cpuReliefNodes } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
 import type { SetUp } from '../files/set-up.ts';

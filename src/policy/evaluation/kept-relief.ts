@@ -1,5 +1,5 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
-import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
+import { cpuReliefNodes, type PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { QUEUEING_SHARE } from '../../balancing/model/thresholds.ts';
 import { saturationMs, shortageMs } from '../../balancing/review/cpu-shortage.ts';
 import { shortNodes } from '../../balancing/review/preflight-settings.ts';
@@ -56,11 +56,6 @@ export function nodesShortFor(milliseconds: number, shortages: CpuShortages): re
   return [...shortages]
     .filter(([, shortage]) => (shortage?.lastedMs ?? 0) >= milliseconds)
     .map(([node]) => node);
-}
-
-/** Returns the nodes whose CPU a plan relieves. */
-export function cpuReliefNodes(basis: Pick<PlanBasis, 'relieves'> | undefined): readonly string[] {
-  return (basis?.relieves ?? []).filter(({ resource }) => resource === 'cpu').map(({ node }) => node);
 }
 
 /** Returns the phrase for what an approved plan has to be when its window opens. */

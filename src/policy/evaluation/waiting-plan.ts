@@ -6,7 +6,7 @@ import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { isExcludedNode } from '../../balancing/model/exclusions.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
-import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
+import { cpuReliefNodes, type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { movesGuestOff } from '../../balancing/model/urgency.ts';
 import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
 import { busyGuestsOn } from '../../balancing/review/cpu-shortage.ts';
@@ -15,7 +15,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { storedMigrationsOf } from './approval.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { type CpuShortages, cpuReliefNodes, LASTING_SHORTAGE_MS, nodesShortFor } from './kept-relief.ts';
+import { type CpuShortages, LASTING_SHORTAGE_MS, nodesShortFor } from './kept-relief.ts';
 
 /** What is stored with a plan that waits, and what is said about it (docs/development/decisions/status.md#waiting-plans). */
 
