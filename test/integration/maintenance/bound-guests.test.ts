@@ -11,6 +11,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const MINUTE_MS = 60_000;
 const SHUTDOWN = { guestsThatCannotMove: 'Shutdown' };
@@ -73,7 +74,7 @@ describe('a reboot', function () {
   }
 
   for (const [cause, { cluster, migration = {} }] of Object.entries(BOUND)) {
-    it(`stalls at once if a guest cannot move because of ${cause}, and shuts the guest down once that is allowed`, async () => {
+    it(`stalls at once if a guest cannot move because of ${cause}, and shuts the guest down once that is allowed${searchUnless(cause !== 'too many vCPUs')}`, async () => {
       const spec = { nodes: ['pve1'], onlyIf: 'Always', migration };
       world = await openRebootWorld(cluster, { spec });
       await world.pass(2 * MINUTE_MS, () => stalled() !== undefined);

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import type { StoredCluster, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { historySites } from '../../support/maintenance/history-site.ts';
 import { HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RESIDENTS = [vm(100, 'pve1', 8), vm(200, 'pve2', 16)];
 const ONE_GUEST = [...RESIDENTS, vm(300, 'pve3', 4)];
@@ -75,7 +76,7 @@ describe("a PveCluster's history", function () {
   ] as const)
     for (const downMinutes of [undefined, 0.1, 180]) {
       const situation = downMinutes ? `while the operator is down for ${downMinutes} minutes` : 'meanwhile';
-      it(`has the migration of ${kind} whose drain is deleted ${situation}`, async () => {
+      it(`has the migration of ${kind} whose drain is deleted ${situation}${searchUnless((more === HA) === (downMinutes === 0.1))}`, async () => {
         const site = await openSite([...RESIDENTS, vm(300, 'pve3', 4, more), vm(301, 'pve3', 4)], undefined);
         site.maintain('repair', { ...DRAIN, migration: { concurrency: { total: 1 } } });
         await site.until(() => site.requestedTasks().some(({ id }) => id === '300'));
@@ -211,7 +212,7 @@ describe("a PveCluster's history", function () {
     ['three HA guests', 3, HA, 41],
     ['twelve stopped VMs', 12, { status: 'stopped' }, 62],
   ] as const)
-    it(`adds at most a tenth to the ${writesBefore} status writes of a drain of ${guests}`, async () => {
+    it(`adds at most a tenth to the ${writesBefore} status writes of a drain of ${guests}${searchUnless(count < 12)}`, async () => {
       const site = await openSite([...RESIDENTS, ...guestsOfPve3(count, more)], undefined, {
         migrationBandwidth: '1000Mi',
       });

@@ -5,6 +5,7 @@ import { CONTROL_PLANE_TAG } from '../../support/closed-loop/balanced-cluster.ts
 import { type CommandWorld, openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const member = (vmid: number, node: string, more: Partial<GuestDocument> = {}) =>
   vm(vmid, node, 8, { name: `cp-${vmid}`, tags: [CONTROL_PLANE_TAG], ...more });
@@ -178,7 +179,7 @@ describe('a control plane in a NodeMaintenance', function () {
   });
 
   for (const action of ['Drain', 'Reboot'])
-    it(`is named with a command if a user deletes a ${action} whose node is empty`, async () => {
+    it(`is named with a command if a user deletes a ${action} whose node is empty${searchUnless(action === 'Reboot')}`, async () => {
       const site = await openSite(PLANE);
       site.maintain({ action, nodes: ['pve1'], ...(action === 'Reboot' && REBOOT) }, { mode: 'Automatic' });
       await (action === 'Drain' ? site.complete() : untilDown(site));

@@ -14,6 +14,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = {
   action: 'Reboot',
@@ -49,7 +50,7 @@ describe('a reboot without `afterwards`', function () {
     ['an untied', {}],
     ['a tied', TERRAFORM],
   ] as const)
-    it(`makes no second attempt for ${kind} guest that a user has moved since the first, and names it as away`, async () => {
+    it(`makes no second attempt for ${kind} guest that a user has moved since the first, and names it as away${searchUnless(kind === 'a tied')}`, async () => {
       const site = await openSite([vm(100, 'pve1', 4, traits), vm(101, 'pve1', 4)]);
       site.maintain(REBOOT);
       await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
@@ -69,7 +70,7 @@ describe('a reboot without `afterwards`', function () {
       );
     });
 
-  it('brings containers, local disks and excluded guests home in a rolling reboot', async () => {
+  it('brings containers, local disks and excluded guests home in a rolling reboot @search', async () => {
     const guests = [
       ...GUESTS,
       vm(200, 'pve2', 4),
@@ -90,7 +91,7 @@ describe('a reboot without `afterwards`', function () {
     [' --return', [100, 101, 102]],
     [' --no-return', [102]],
   ] as const) {
-    it(`leaves the guests ${atHome.join(', ')} at home after \`cslb reboot${flag}\``, async () => {
+    it(`leaves the guests ${atHome.join(', ')} at home after \`cslb reboot${flag}\`${searchUnless(flag !== ' --return')}`, async () => {
       const { cslb, nodeOf } = await openLab(ordinaryCluster(GUESTS));
       const { code, text } = await cslb(`${COMMAND} --yes${flag}`);
       expect(code, text).to.equal(0);
@@ -115,7 +116,7 @@ describe('a reboot without `afterwards`', function () {
     }
   });
 
-  it('shuts down only the tied guest that a rule keeps from returning, and brings the other one home', async () => {
+  it('shuts down only the tied guest that a rule keeps from returning, and brings the other one home @search', async () => {
     const site = await openSite([vm(100, 'pve1', 4, TERRAFORM), vm(101, 'pve1', 4, TERRAFORM)]);
     const rules = [{ name: 'on-pve2', type: 'Pin', guests: { vmids: [100] }, nodes: ['pve2'] }];
     site.maintain({ ...REBOOT, guestsThatCannotMove: 'Shutdown' }, { mode: 'DryRun', placement: { rules } });
@@ -162,7 +163,7 @@ describe('a reboot without `afterwards`', function () {
 });
 
 for (const afterwards of [undefined, 'Stay']) {
-  describe(`the tied guests of a reboot with ${afterwards ? '`afterwards: Stay`' : 'the default'}`, function () {
+  describe(`the tied guests of a reboot with ${afterwards ? '`afterwards: Stay`' : 'the default'}${searchUnless(afterwards === 'Stay')}`, function () {
     this.timeout(180_000);
     const openSite = maintainedSites();
     const TIED = [using(100, 4, TERRAFORM), container(101, 'pve1', 2, TERRAFORM)];
@@ -185,7 +186,7 @@ for (const afterwards of [undefined, 'Stay']) {
       };
     }
 
-    it('return after a stop has ended', async () => {
+    it('return after a stop has ended @search', async () => {
       const site = await reach('Settling');
       site.stop();
       await site.pass(15);
@@ -194,7 +195,7 @@ for (const afterwards of [undefined, 'Stay']) {
       await site.expectReturn();
     });
 
-    it('return although their window has closed', async () => {
+    it('return although their window has closed @search', async () => {
       const site = await reach('Settling', WEEKLY_WINDOW);
       for (const vmid of [100, 101]) site.control.lockGuest(vmid, 'snapshot');
       await site.passWithoutOperator(40);
@@ -202,13 +203,13 @@ for (const afterwards of [undefined, 'Stay']) {
       await site.expectReturn();
     });
 
-    it('return after the operator was down for longer than timeouts.drain', async () => {
+    it('return after the operator was down for longer than timeouts.drain @search', async () => {
       const site = await reach('Returning');
       await site.passWithoutOperator(180);
       await site.expectReturn();
     });
 
-    it('return to a home that was off for a while during the return', async () => {
+    it('return to a home that was off for a while during the return @search', async () => {
       const site = await reach('Settling');
       for (const vmid of [100, 101]) site.control.lockGuest(vmid, 'snapshot');
       await site.until(() => site.maintenance().nodes?.[0]?.state === 'Returning');
@@ -235,7 +236,7 @@ for (const afterwards of [undefined, 'Stay']) {
       await site.expectReturn();
     });
 
-    it('return although one of them was stopped while it was away', async () => {
+    it('return although one of them was stopped while it was away @search', async () => {
       const site = await reach('Settling');
       site.control.actAsUser(100, 'shutdown');
       await site.expectReturn();
@@ -249,7 +250,7 @@ for (const afterwards of [undefined, 'Stay']) {
       expect(site.memory()[0]).to.be.above(92);
     });
 
-    it('return before the other guests', async () => {
+    it('return before the other guests @search', async () => {
       const guests = [using(100, 7), using(101, 7), using(102, 7), using(103, 7, TERRAFORM)];
       const site = await reach('Settling', {}, guests);
       await site.complete();
@@ -263,7 +264,7 @@ for (const afterwards of [undefined, 'Stay']) {
       await site.expectReturn();
     });
 
-    it('stay away once the second attempt has failed too', async () => {
+    it('stay away once the second attempt has failed too @search', async () => {
       const site = await reach('Settling');
       site.control.failNextMigration(100, 'migration aborted');
       await site.until(() => site.maintenance().history?.[0]?.outcome === 'Failed');
@@ -328,7 +329,7 @@ describe('a reboot that has stood still for days', function () {
   this.timeout(180_000);
   const openSite = maintainedSites();
 
-  it('brings home the guests of its half-drained node, except one that a user has moved on', async () => {
+  it('brings home the guests of its half-drained node, except one that a user has moved on @search', async () => {
     const site = await openSite([100, 101, 102].map((vmid) => vm(vmid, 'pve1', 4)));
     site.maintain(REBOOT);
     await site.until(() => site.migrations.length === 2);

@@ -11,6 +11,7 @@ import {
   outdatedCluster,
 } from '../../support/maintenance/host-world.ts';
 import { HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** pve1 is empty, so it reboots first, and pve2 second. */
 const GUESTS = [vm(200, 'pve2', 4), vm(300, 'pve3', 4), vm(301, 'pve3', 4)];
@@ -142,7 +143,7 @@ describe('a rebooted node', function () {
     expect(await world.finish(30)).to.equal(true);
   });
 
-  it('keeps the maintenance from completing if it is the last node and resets itself in the state Settling', async () => {
+  it('keeps the maintenance from completing if it is the last node and resets itself in the state Settling @search', async () => {
     const world = await open(outdatedCluster(GUESTS), { nodes: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '3m' });
     await world.pass(16 * MINUTE_MS);
@@ -170,7 +171,7 @@ describe('a rebooted node', function () {
     ['VM', {}],
     ['VM under HA', HA],
   ] as const) {
-    it(`stalls the maintenance as soon as one ${kind} fails to start on migrating to that node`, async () => {
+    it(`stalls the maintenance as soon as one ${kind} fails to start on migrating to that node${searchUnless(kind === 'VM under HA')}`, async () => {
       const world = await open(outdatedCluster([vm(200, 'pve2', 4, more), ...GUESTS.slice(1)]));
       world.simulator.control.addBootFault({ node: 'pve1', failStarts: true });
       await world.pass(25 * MINUTE_MS);

@@ -5,6 +5,7 @@ import type { Condition } from '../../../src/api/generated/condition.ts';
 import { REQUESTED_AT } from '../../../src/api/resource.ts';
 import { historySites } from '../../support/maintenance/history-site.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GUESTS = [vm(100, 'pve1', 4), vm(101, 'pve1', 4), vm(200, 'pve2', 4), vm(300, 'pve3', 4)];
 const STEPS_PER_MINUTE = 12;
@@ -38,7 +39,7 @@ describe('the last migration of a drain that is deleted', () => {
   }
 
   for (const mode of ['Automatic', 'Approve'])
-    it(`is named as the drain's by a policy in the mode ${mode}, which stays Ready and goes on soon`, async () => {
+    it(`is named as the drain's by a policy in the mode ${mode}, which stays Ready and goes on soon${searchUnless(mode === 'Approve')}`, async () => {
       const { site, follow } = await deleteDrain(mode);
       const { reasons, statuses, wait } = await follow(() => site.status().conditions);
       expect(reasons).to.not.include('ForeignMigrations');

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const MAY_MOVE_ALL = { containers: 'Restart', localDisks: true };
 const DRAIN = { action: 'Drain', nodes: ['pve3'], migration: MAY_MOVE_ALL };
@@ -44,7 +45,7 @@ describe('the deletion of a complete drain', function () {
     ['no policy', undefined, [300, 301, 302, 303, 304, 305]],
   ] as const;
   for (const [title, policy, vmids] of CASES)
-    it(`gives the command for each guest that balancing never brings back, with ${title}`, async () => {
+    it(`gives the command for each guest that balancing never brings back, with ${title}${searchUnless(title !== 'a dry run')}`, async () => {
       const { text, named } = await (await drained(policy)).end();
       expect(named, text).to.deep.equal(vmids);
       expect(text).to.include(': balancing will not bring it back.');

@@ -10,6 +10,7 @@ import { runCslb } from '../../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { ordinaryCluster } from '../../support/maintenance/ordinary-clusters.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const LISTS = { vmids: [100], names: ['vm-101'] };
 const MIGRATE = { ...LISTS, duringMaintenance: 'Migrate' };
@@ -54,7 +55,7 @@ describe('guests that a policy excludes', () => {
 
   describe('with duringMaintenance: Migrate', () => {
     for (const strategy of ['Cslb', 'Optimize']) {
-      it(`stay while ${strategy} moves other guests`, async () => {
+      it(`stay while ${strategy} moves other guests${searchUnless(strategy === 'Cslb')}`, async () => {
         const site = await start(vmsOn([6, 1, 1]));
         site.operate({ strategy, exclusions: MIGRATE });
         await site.pass(20);
@@ -63,7 +64,7 @@ describe('guests that a policy excludes', () => {
       });
     }
 
-    it('leave for a rolling reboot, and return', async () => {
+    it('leave for a rolling reboot, and return @search', async () => {
       const site = await start();
       const reboot = { action: 'Reboot', nodes: ['pve1', 'pve2'], onlyIf: 'Always', afterwards: 'Return' };
       const ready = site.maintain(reboot, {

@@ -159,7 +159,7 @@ describe("a drain three hours after two of a policy's migrations have failed to 
     expect((await drain({ isRepaired: true })).guestCounts).to.deep.equal([0, 5, 4]);
   });
 
-  it('ends after at most two further failures if pve2 is still broken', async () => {
+  it('ends after at most two further failures if pve2 is still broken @search', async () => {
     const { failed, guestCounts } = await drain({ isRepaired: false });
     expect(guestCounts).to.deep.equal([0, 1, 8]);
     expect(failed.length).to.be.at.most(4);

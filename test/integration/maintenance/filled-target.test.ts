@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const MIB = 2 ** 20;
 const DRAIN = { action: 'Drain', nodes: ['pve3'] };
@@ -35,7 +36,7 @@ describe('a maintenance whose target fills up after the first migration', functi
   }
 
   for (const spec of [DRAIN, REBOOT]) {
-    it(`uses the other node if a user starts a VM, with the action ${spec.action}`, async () => {
+    it(`uses the other node if a user starts a VM, with the action ${spec.action}${searchUnless(spec === REBOOT)}`, async () => {
       const site = await begin(spec);
       site.control.actAsUser(250, 'start');
       await site.until(() => ['Drained', 'Rebooting'].includes(site.maintenance().nodes?.[0]?.state ?? ''));

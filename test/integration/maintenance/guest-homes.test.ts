@@ -12,6 +12,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = {
   action: 'Reboot',
@@ -39,7 +40,7 @@ describe('the return after a reboot', function () {
     ['has the tag pve-cslb-stay', { tags: ['pve-cslb-stay'] }],
     ['has a local disk', ON_ZFS],
   ] as const)
-    it(`leaves a guest away that balancing may move, and not one that ${kind}, as its preview says`, async () => {
+    it(`leaves a guest away that balancing may move, and not one that ${kind}, as its preview says${searchUnless(kind === 'has a local disk')}`, async () => {
       const site = await openSite(crowded(traits), SMALL_NODES);
       site.maintain(REBOOT);
       await site.until(() => site.maintenance().preview !== undefined);
@@ -57,7 +58,7 @@ describe('the return after a reboot', function () {
     [1, 'brings it home at the second attempt'],
     [2, 'then gives up'],
   ] as const)
-    it(`meets ${failures} failure(s) of an untied guest, and ${result}`, async () => {
+    it(`meets ${failures} failure(s) of an untied guest, and ${result}${searchUnless(failures === 1)}`, async () => {
       const site = await openSite([vm(100, 'pve1', 4, ON_ZFS)]);
       site.maintain(REBOOT);
       await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
@@ -82,7 +83,7 @@ describe('the return after a reboot', function () {
     expect(site.nodeOf(100)).to.equal('pve1');
   });
 
-  it('tries the rebooted node with an untied VM before it restarts a tied container', async () => {
+  it('tries the rebooted node with an untied VM before it restarts a tied container @search', async () => {
     const site = await openSite([container(100, 'pve1', 2, TERRAFORM), vm(101, 'pve1', 4)]);
     site.maintain(REBOOT);
     await site.complete();
@@ -140,7 +141,7 @@ describe('a status that lists every returning guest in `away`, beside `awayFrom`
       ['Draining', 2],
       ['Returning', 4],
     ] as const)
-      it(`is completed from the state ${state}${afterwards ? ', with `afterwards: Stay`' : ''}`, async () => {
+      it(`is completed from the state ${state}${afterwards ? ', with `afterwards: Stay`' : ''}${searchUnless((state === 'Draining') === (afterwards === 'Stay'))}`, async () => {
         const site = await openSite(GUESTS);
         site.maintain({ ...REBOOT, afterwards });
         await site.until(() => site.migrations.length >= migrationCount);

@@ -11,6 +11,7 @@ import {
   using,
 } from '../../support/maintenance/ha-sites.ts';
 import { HA, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const START_MODE = 'ha-manager crm-command node-maintenance enable pve1';
 const END_MODE = 'ha-manager crm-command node-maintenance disable pve1';
@@ -22,7 +23,7 @@ async function pasteFirstCommand(lab: Awaited<ReturnType<typeof openHaLab>>, wor
 }
 
 describe('the first command of a blocked preview', () => {
-  it('lets a rolling reboot finish if every guest is under HA', async () => {
+  it('lets a rolling reboot finish if every guest is under HA @search', async () => {
     const lab = await openLab(threeEach(2), { nodesOf: homeOnly });
     await pasteFirstCommand(lab, 'reboot');
     const { code, text } = await lab.cslb('reboot');
@@ -105,7 +106,7 @@ describe('the advice for guests with a home node', () => {
     ['9.2', ['--failback 0', '--failback 1']],
     ['8.4', ['--nofailback 1', '--nofailback 0']],
   ] as const)
-    it(`names only the failback on ${version} if HA would overfill a node, and one command serves all nodes`, async () => {
+    it(`names only the failback on ${version} if HA would overfill a node, and one command serves all nodes${searchUnless(version === '8.4')}`, async () => {
       const lab = await openLab(threeEach(4.75), { ...RANKED, version });
       const blocked = await lab.cslb('reboot');
       const [command = '', ...others] = commandsIn(blocked.text);
@@ -156,7 +157,7 @@ describe('the advice for guests with a home node', () => {
       .and.not.include('node-maintenance');
   });
 
-  it("includes a stopped guest in a drain's command", async () => {
+  it("includes a stopped guest in a drain's command @search", async () => {
     const lab = await openLab(
       [...threeEach(4.75), vm(104, 'pve1', 1, { status: 'stopped', ha: { state: 'stopped' } })],
       RANKED,
@@ -172,7 +173,7 @@ describe('the advice for guests with a home node', () => {
     expect(text).to.include("Fewer guests go down if you turn HA's failback off first: `for id in vm:101");
   });
 
-  it('points to the guide if the command for many guests would not fit into a note with its undo', async () => {
+  it('points to the guide if the command for many guests would not fit into a note with its undo @search', async () => {
     const guests = [1, 2, 3].flatMap((host) =>
       Array.from({ length: 7 }, (_, at) => using(vm, 100 * host + at, `pve${host}`, 0.5, HA)),
     );
@@ -226,7 +227,7 @@ describe('the advice for guests with a home node', () => {
   });
 
   for (const version of ['8.4', '9.2'] as const)
-    it(`lets a drain finish on ${version} once HA's manager is in the advised maintenance mode`, async () => {
+    it(`lets a drain finish on ${version} once HA's manager is in the advised maintenance mode${searchUnless(version === '9.2')}`, async () => {
       const lab = await openLab(threeEach(3), { ...RANKED, version });
       await pasteFirstCommand(lab, 'drain pve1');
       for (let round = 0; round < 30; round += 1) await lab.pass(20_000);

@@ -189,7 +189,7 @@ describe('a reboot in which HA moves the guests', () => {
       .and.not.include('Fewer guests');
   });
 
-  it("moves every guest of three full nodes if only a small container fits beside HA's guest", async () => {
+  it("moves every guest of three full nodes if only a small container fits beside HA's guest @search", async () => {
     const guests = [1, 2, 3].flatMap((host) => [
       using(vm, 100 * host, `pve${host}`, 4.85, HA),
       using(vm, 100 * host + 1, `pve${host}`, 6.8),

@@ -4,6 +4,7 @@ import { PASS_GATE, RETRY_NODES } from '../../../src/api/resource.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GUESTS = [100, 200, 300, 301, 302].map((vmid) =>
   vm(vmid, `pve${String(vmid)[0]}`, 8, { config: { onboot: 1 } }),
@@ -45,7 +46,7 @@ describe("the return of a reboot's last node", function () {
     expect(site.maintenance().nodes?.[0]).to.not.have.any.keys('reason', 'message');
   });
 
-  it('goes on once a guest that was harmed for longer than timeouts.drain is repaired', async () => {
+  it('goes on once a guest that was harmed for longer than timeouts.drain is repaired @search', async () => {
     const site = await settling();
     site.control.harmGuest(302, 'power-off');
     await site.pass(150);
@@ -96,7 +97,7 @@ describe("the return of a reboot's last node", function () {
   });
 
   for (const due of [['pve3'], ['pve1', 'pve3']]) {
-    it(`is not lost if a newer kernel arrives on ${due.join(' and ')} during the suspension`, async () => {
+    it(`is not lost if a newer kernel arrives on ${due.join(' and ')} during the suspension${searchUnless(due.length === 2)}`, async () => {
       const site = await openSite(GUESTS);
       const { control } = site.proxmox;
       control.installKernel('pve3', '7.9.1-1-pve');

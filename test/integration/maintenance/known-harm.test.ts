@@ -9,6 +9,7 @@ import { HA } from '../../support/maintenance/ordinary-clusters.ts';
 import { NEW_KERNEL, rebootCluster } from '../../support/maintenance/reboot-cluster.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
 import { appliedPolicy } from '../../support/policies/applied-policy.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 type NodeTraits = Partial<ScenarioDocument['nodes'][number]>;
 
@@ -137,7 +138,7 @@ describe('a maintenance', () => {
     ['CpuVendor', AMD],
     ['OlderRelease', V8],
   ] as const) {
-    it(`stalls a reboot instead of breaking a VM's tie (${kind}), and goes on with ignoreTies`, async () => {
+    it(`stalls a reboot instead of breaking a VM's tie (${kind}), and goes on with ignoreTies${searchUnless(kind === 'CpuVendor')}`, async () => {
       world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec: REBOOT });
       await world.pass(20 * MINUTE_MS);
       expect(condition('Stalled')?.message)

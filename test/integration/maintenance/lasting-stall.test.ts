@@ -79,7 +79,7 @@ describe('a stalled NodeMaintenance', function () {
   }
 
   for (const annotation of [REQUESTED_AT, RETRY_NODES]) {
-    it(`checks at once after ${annotation}, and again a minute later`, async () => {
+    it(`checks at once after ${annotation}, and again a minute later${searchUnless(annotation === REQUESTED_AT)}`, async () => {
       const site = await stalled(ONE_CONTAINER, reboot, 120);
       await site.passCheck();
       const before = site.requests.length;
@@ -127,7 +127,7 @@ describe('a stalled NodeMaintenance', function () {
     expect((site.clock.now() - repairTime) / 60_000).to.be.below(10);
   });
 
-  it('starts a guest again within minutes if a user reboots its drained node during an old stall', async () => {
+  it('starts a guest again within minutes if a user reboots its drained node during an old stall @search', async () => {
     const guests = [vm(100, 'pve1', 2), vm(101, 'pve1', 2, { config: { hostpci0: '0000:41:00' } })];
     // Five nodes keep their quorum while two are down.
     const site = await startSite(guests, { nodes: nodes(5, 8, '32Gi') });
@@ -222,7 +222,7 @@ describe('the status of a NodeMaintenance whose blockers are cured', function ()
 describe('a NodeMaintenance that has long been stalled in the turn of a drained node', () => {
   // The probe runs once a minute, so it misses some of these boots.
   for (const seconds of [0, 15, 30, 45])
-    it(`starts a guest again at once if a user reboots the node ${seconds} seconds after a check${searchUnless(seconds % 30 === 0)}`, async () => {
+    it(`starts a guest again at once if a user reboots the node ${seconds} seconds after a check${searchUnless(seconds === 30)}`, async () => {
       const guests = [vm(100, 'pve1', 2), vm(101, 'pve1', 2, { config: { hostpci0: '0000:01:00' } })];
       const site = await startSite(guests, {
         nodes: nodes(3, 8, '32Gi').map((node) => ({ ...node, bootTime: '40s' })),

@@ -4,6 +4,7 @@ import { APPROVE } from '../../../src/api/resource.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { askPlugin } from '../../support/maintenance/ask-plugin.ts';
 import { playgroundSites } from '../../support/maintenance/playground-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve2'], migration: { localDisks: true, containers: 'Restart' } };
 
@@ -45,7 +46,7 @@ describe('the approval of a plan that was made before the migrations of a drain'
     },
   };
   for (const [moment, reach] of Object.entries(moments))
-    it(`is discarded by the operator if it comes ${moment}`, async () => {
+    it(`is discarded by the operator if it comes ${moment}${searchUnless(moment !== 'just after its last migration')}`, async () => {
       const site = await openSite();
       await drain(site);
       const { id } = site.plan();

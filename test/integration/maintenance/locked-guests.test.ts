@@ -6,6 +6,7 @@ import { pasteIntoShell } from '../../support/advice/node-shell.ts';
 import { type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = { nodes: ['pve1'] };
 const DRAIN = { action: 'Drain', nodes: ['pve1'] };
@@ -34,7 +35,7 @@ describe('a reboot of a node with a stopped and locked guest', () => {
   const open = harmWorlds();
 
   for (const guest of [stopped(vm, 'migrate'), stopped(container, 'create')])
-    it(`completes unaided, and ${guest.name} with the lock ${guest.lock} stays off`, async () => {
+    it(`completes unaided, and ${guest.name} with the lock ${guest.lock} stays off${searchUnless(guest.type === 'qemu')}`, async () => {
       const spec = { ...REBOOT, stoppedGuestsWithOnboot: 'Wait' };
       const world = await open(outdatedCluster([guest]), spec);
       await world.settle(30);
@@ -68,7 +69,7 @@ describe("a lock that another guest's task holds", () => {
 
   for (const [type, id, guest] of TASKS) {
     for (const [work, spec] of Object.entries({ drain: DRAIN, reboot: REBOOT }))
-      it(`makes a ${work} wait for ${type}, without advice to unlock`, async () => {
+      it(`makes a ${work} wait for ${type}, without advice to unlock${searchUnless((work === 'drain') === (type === 'qmclone'))}`, async () => {
         const { lock = '', ...unlocked } = guest;
         const world = await open(outdatedCluster([unlocked, vm(100, 'pve1', 4)]), spec);
         await world.minutes(5, () => world.migrations().length > 0);
@@ -79,7 +80,7 @@ describe("a lock that another guest's task holds", () => {
         expect(await world.finish(30)).to.equal(true);
       });
 
-    it(`gets no advice to unlock from a policy that drains the node during ${type}`, async () => {
+    it(`gets no advice to unlock from a policy that drains the node during ${type}${searchUnless(type === 'move_volume')}`, async () => {
       const world = await open(outdatedCluster([guest]), DRAIN);
       world.removeMaintenance();
       world.balance({ placement: { drainNodes: ['pve1'] } });

@@ -36,7 +36,7 @@ describe('a reboot of three nodes that has been blocked for two hours', function
     return site;
   }
 
-  it('starts within ten minutes once stopped guests have made room', async () => {
+  it('starts within ten minutes once stopped guests have made room @search', async () => {
     const site = await blockedBy(thirtyVms(1));
     for (const vmid of [305, 306, 307, 308, 309]) site.proxmox.control.actAsUser(vmid, 'stop');
     expect(await minutesUntil(site, () => site.migrations.length > 0)).to.be.below(10.1);
@@ -77,7 +77,7 @@ describe('a long wait whose cause ends 90 seconds before a deadline', function (
       expect(site.migrations, site.condition('Ready')?.message).to.not.deep.equal([]);
     });
 
-    it(`lets a locked guest return before a timeout of ${minutes} minutes`, async () => {
+    it(`lets a locked guest return before a timeout of ${minutes} minutes${searchUnless(minutes === 118)}`, async () => {
       const site = await openSite([vm(100, 'pve1', 2), vm(300, 'pve3', 2)]);
       site.maintain({ ...DRAIN, timeouts: { drain: `${minutes}m` } });
       await site.complete();

@@ -7,6 +7,7 @@ import { NODES, using } from '../../support/maintenance/ha-sites.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { END_MODE, NEIGHBOURS, OWN_GUESTS } from '../../support/maintenance/mode-lab.ts';
 import { HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RESTARTS = { migration: { containers: 'Restart' } };
 const DRAIN = { action: 'Drain', nodes: ['pve3'], ...RESTARTS };
@@ -68,7 +69,7 @@ describe("the operator and a node in HA's maintenance mode", function () {
     ['beside other guests', [using(vm, 301, 'pve3', 2)]],
     ['that was the only guest', []],
   ] as const)
-    it(`names an HA guest without failback ${title} in the result of the return`, async () => {
+    it(`names an HA guest without failback ${title} in the result of the return${searchUnless(others.length === 0)}`, async () => {
       const haGuest = using(vm, 300, 'pve3', 4, { ha: { state: 'started', failback: false } });
       const site = await inMode([...NEIGHBOURS, haGuest, ...others]);
       await site.pass(3);
@@ -114,7 +115,7 @@ describe("the operator and a node in HA's maintenance mode", function () {
     expect(site.migrations[0]?.vmid).to.equal(300);
   });
 
-  it('reboots the node if it is named alone, and returns the guests after the mode', async () => {
+  it('reboots the node if it is named alone, and returns the guests after the mode @search', async () => {
     const site = await inMode();
     site.maintain({ ...REBOOT, nodes: ['pve3'] });
     await site.until(() => site.condition('Stalled') !== undefined);
@@ -126,7 +127,7 @@ describe("the operator and a node in HA's maintenance mode", function () {
   });
 
   for (const pattern of [['*'], ['pve3*'], ['pve2', 'pve3']])
-    it(`leaves the node to its admin in a reboot of ${pattern.join(' and ')}`, async () => {
+    it(`leaves the node to its admin in a reboot of ${pattern.join(' and ')}${searchUnless(pattern[0] === 'pve3*')}`, async () => {
       const site = await inMode();
       site.maintain({ ...REBOOT, nodes: pattern, nodesThatMayBeOff: ['pve3'] });
       await site.until(() => site.condition('Stalled') !== undefined);

@@ -7,6 +7,7 @@ import { commandsIn, homeOnly, MIGRATE, withHomes } from '../../support/maintena
 import { BLOCKED, using } from '../../support/maintenance/ha-sites.ts';
 import { END_MODE, NEIGHBOURS, OWN_GUESTS, openModeLab } from '../../support/maintenance/mode-lab.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GUESTS = [...NEIGHBOURS, ...OWN_GUESTS];
 const WITHOUT_FAILBACK = GUESTS.map((guest) =>
@@ -18,7 +19,7 @@ const COUNT = "pve3 is in HA's maintenance mode, and still runs 2 guests. To emp
 
 describe("cslb drain of a node in HA's maintenance mode", () => {
   for (const version of ['8.4', '9.2'] as const)
-    it(`empties the node on ${version}, and the printed steps move each guest away and back once`, async () => {
+    it(`empties the node on ${version}, and the printed steps move each guest away and back once${searchUnless(version === '9.2')}`, async () => {
       const lab = await openModeLab(GUESTS, withHomes(GUESTS, { version, nodesOf: homeOnly }));
       await lab.setMode(true);
       await lab.withStateFile(async (cslb) => {
@@ -327,7 +328,7 @@ describe("the reports and the balancing of cslb beside a node in HA's maintenanc
   });
 
   for (const strategy of ['Cslb', 'Optimize'])
-    it(`${strategy} balances the other nodes, and moves no guest from or to that node`, async () => {
+    it(`${strategy} balances the other nodes, and moves no guest from or to that node${searchUnless(strategy === 'Cslb')}`, async () => {
       const crowd = [100, 101, 102, 103].map((vmid) => using(vm, vmid, 'pve1', 6));
       const lab = await openModeLab([...crowd, using(vm, 301, 'pve3', 1)]);
       await lab.setMode(true);

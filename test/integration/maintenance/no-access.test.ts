@@ -10,6 +10,7 @@ import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GUESTS = [vm(100, 'pve1', 8), vm(200, 'pve2', 8), vm(201, 'pve2', 8, { pool: 'lab/secret' })];
 const REBOOT = { nodes: ['pve2'], onlyIf: 'Always' };
@@ -74,7 +75,7 @@ describe('a reboot under the role NoAccess', () => {
   const openSite = maintainedSites();
 
   for (const [title, [path, added]] of Object.entries(HIDING)) {
-    it(`waits and names the path if ${title}, and goes on once that entry is gone`, async () => {
+    it(`waits and names the path if ${title}, and goes on once that entry is gone${searchUnless('user' in added || path.startsWith('/pool'))}`, async () => {
       const site = await openSite(GUESTS, accessWith(added));
       const ready = site.maintain(REBOOT);
       await site.pass(15);

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { APPROVE } from '../../../src/api/resource.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const BUSY = Array.from({ length: 7 }, (_, at) => vm(100 + at, 'pve1', 8));
 const OTHERS = [vm(200, 'pve2', 4), vm(300, 'pve3', 8)];
@@ -33,7 +34,7 @@ describe('a plan that awaits approval', function () {
   }
 
   for (const strategy of ['Cslb', 'Optimize'])
-    it(`uses a drained node once its guests are back, and then keeps its ID, with ${strategy}`, async () => {
+    it(`uses a drained node once its guests are back, and then keeps its ID, with ${strategy}${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await madeDuringDrain({ strategy });
       site.change({ action: 'Return' });
       await site.pass(15);

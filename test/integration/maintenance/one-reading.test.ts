@@ -7,6 +7,7 @@ import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 import { recordReboots } from '../../support/maintenance/twin-labs.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GIB = 2 ** 30;
 const ON_ZFS = { disks: [{ storage: 'zfs', size: '8Gi' }] };
@@ -92,7 +93,7 @@ for (const [cache, node] of [
       migrationBandwidth: '110Mi',
     };
 
-    it('shuts no guest down that fits elsewhere, after a restart of the operator', async () => {
+    it(`shuts no guest down that fits elsewhere, after a restart of the operator${searchUnless(cache === 'a ZFS cache')}`, async () => {
       const site = await openSite(guests, changes);
       const reboots = recordReboots(site);
       site.operate({ mode: 'DryRun' });
@@ -105,7 +106,7 @@ for (const [cache, node] of [
     });
 
     for (const command of ['drain pve1', 'reboot pve1 --shut-down-guests']) {
-      it(`moves both guests if \`cslb ${command}\` is resumed`, async () => {
+      it(`moves both guests if \`cslb ${command}\` is resumed${searchUnless(cache === 'no ZFS cache')}`, async () => {
         const { cslb, cluster, clock, nodeOf } = await openLab(ordinaryCluster(guests, changes));
         const words = `${command} --copy-local-disks --yes`;
         await cslb(words, { stopsWhen: () => cluster.tasks().some(({ type }) => type === 'qmigrate') });
@@ -149,7 +150,7 @@ describe("a reboot's return that meets an obstacle", () => {
     ['the storages are unreachable', 1.5],
     ["the guests' configurations cannot be read", 1.5],
   ] as const) {
-    it(`brings all guests home if ${fault} for ${60 * minutes} seconds`, async () => {
+    it(`brings all guests home if ${fault} for ${60 * minutes} seconds${searchUnless(minutes === 20)}`, async () => {
       const site = await returning();
       const end = PASSING_FAULTS[fault](site, site.move);
       await site.pass(minutes);

@@ -6,6 +6,7 @@ import { balancePolicy } from '../../support/lab/lab-objects.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const using = (memory: string) => ({ uptime: '900h', demand: { cpu: 0.05, memory } });
 const hosts = (memory: string) => ({
@@ -77,7 +78,7 @@ describe('placement.overcommit in cslb drain and cslb reboot', function () {
     ['containers', container],
     ['VMs', vm],
   ] as const) {
-    it(`returns all ${kind} whose use fits, although their limits exceed their home`, async () => {
+    it(`returns all ${kind} whose use fits, although their limits exceed their home${searchUnless(kind === 'containers')}`, async () => {
       const guests = [100, 101, 102, 103, 104, 105].map((vmid) => guest(vmid, 'pve1', 4, using('800Mi')));
       const { text, away } = await run('reboot pve1 --return', guests, '16Gi');
       expect(away).to.deep.equal([]);

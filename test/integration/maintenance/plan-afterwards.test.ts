@@ -4,6 +4,7 @@ import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { PlanStatus } from '../../../src/api/generated/balance-policy.ts';
 import { APPROVE } from '../../../src/api/resource.ts';
 import { playgroundSites } from '../../support/maintenance/playground-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = { action: 'Reboot', onlyIf: 'Always' };
 const movesOf = ({ migrations }: PlanStatus) => migrations.map(({ vmid, target }) => `${vmid} to ${target}`);
@@ -44,7 +45,7 @@ describe('the plan on offer after a maintenance', () => {
   };
 
   for (const [title, maintain] of Object.entries(MAINTENANCES)) {
-    it(`is that of the same cluster without ${title}, and balances it`, async () => {
+    it(`is that of the same cluster without ${title}, and balances it${searchUnless(title === 'the reboot of pve2' || title === 'a drain and its return')}`, async () => {
       const site = await open();
       const moves = movesOf(site.plan());
       await maintain(site);
@@ -55,7 +56,7 @@ describe('the plan on offer after a maintenance', () => {
     });
   }
 
-  it('is that of the same cluster in a dry run too', async () => {
+  it('is that of the same cluster in a dry run too @search', async () => {
     const site = await open({ mode: 'DryRun' });
     const moves = movesOf(site.plan());
     await reboot(site, ['pve2']);
@@ -63,7 +64,7 @@ describe('the plan on offer after a maintenance', () => {
     expect(movesOf(site.plan())).to.have.members(moves);
   });
 
-  it('keeps its ID for hours once the maintenance is over', async () => {
+  it('keeps its ID for hours once the maintenance is over @search', async () => {
     const site = await open();
     await reboot(site, ['pve2']);
     await site.pass(2);
@@ -72,7 +73,7 @@ describe('the plan on offer after a maintenance', () => {
     expect(site.plan().id).to.equal(id);
   });
 
-  it('is still the one that was approved for a later window', async () => {
+  it('is still the one that was approved for a later window @search', async () => {
     const site = await open({ windows: [{ schedule: '0 22 * * *', duration: '2h', timeZone: 'UTC' }] });
     const { id } = site.plan();
     site.annotate({ [APPROVE]: id });

@@ -5,6 +5,7 @@ import { approvalState } from '../../../src/presentation/readiness.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { fullVm, judgedSites } from '../../support/maintenance/judged-reboots.ts';
 import { ON_ZFS } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** Returns VMs of these sizes in GiB, with one list for each node. */
 const vmsOf = (...sizes: readonly (readonly number[])[]) =>
@@ -30,7 +31,7 @@ describe('a policy beside a maintenance', function () {
     ['a policy whose window is closed', { mode: 'Approve', ...NIGHTLY }, 'OutsideWindow'],
     ['a suspended policy', { suspend: true }, 'Suspended'],
   ] as const) {
-    it(`passes no verdict during a reboot if it is ${kind}, and announces its result once afterwards`, async () => {
+    it(`passes no verdict during a reboot if it is ${kind}, and announces its result once afterwards${searchUnless(reason !== 'NodeMaintenance' || kind === 'an automatic policy')}`, async () => {
       const site = await startSite(EVEN, spec);
       const decisions = reason === 'Suspended' ? ['Normal Suspended'] : [];
       expect(site.newEvents()).to.deep.equal([...decisions, 'Normal Balanced']);

@@ -6,6 +6,7 @@ import { RETRY_NODES } from '../../../src/api/resource.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { argoCdVerdict } from '../../support/third-party/argo-cd-health.ts';
 import { documentedExpressions, fluxVerdict } from '../../support/third-party/flux-health.ts';
 
@@ -155,7 +156,7 @@ describe('the action Return', function () {
     ['after the drain was blocked', 1],
     ['before the drain', -2],
   ] as const)
-    it(`waits for the end of HA's maintenance mode if that mode has emptied the node ${when}`, async () => {
+    it(`waits for the end of HA's maintenance mode if that mode has emptied the node ${when}${searchUnless(delayMinutes > 0)}`, async () => {
       const site = await openSite([vm(100, 'pve1', 4, HA), vm(200, 'pve2', 4, HA)], AT_HOME);
       const drain = () => site.maintain({ ...DRAIN, nodes: ['pve1'] });
       const enterMode = () => site.proxmox.control.setMaintenance('pve1', true);

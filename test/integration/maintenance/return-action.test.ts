@@ -6,6 +6,7 @@ import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve3'], migration: { containers: 'Restart', localDisks: true } };
 const RETURN = { action: 'Return' };
@@ -184,7 +185,7 @@ describe('a drain whose action is changed to Return', function () {
     expect(site.migrations).to.deep.equal([]);
   });
 
-  it('moves nothing, and says so, if the object is created with Return', async () => {
+  it('moves nothing, and says so, if the object is created with Return @search', async () => {
     const site = await draining(RETURN);
     expect(await site.result()).to.equal(NO_RECORD);
     expect(site.condition('Ready')).to.include({ status: 'True', message: NO_RECORD });
@@ -299,7 +300,7 @@ describe('a drain whose action is changed to Return', function () {
     ],
   };
   for (const [title, [reason, provoke, cure]] of Object.entries(OBSTACLES))
-    it(`goes on after ${title} has interrupted it for longer than timeouts.drain`, async () => {
+    it(`goes on after ${title} has interrupted it for longer than timeouts.drain${searchUnless(reason === 'OutsideWindow' || reason === 'GuestHarmed')}`, async () => {
       const own = [300, 301, 302].map((vmid) =>
         vm(vmid, 'pve3', 8, { disks: [{ storage: 'zfs', size: '200Gi' }], config: { onboot: 1 } }),
       );
@@ -325,7 +326,7 @@ describe('a drain whose action is changed to Return', function () {
     expect(await site.result()).to.equal(ALL_BACK);
   });
 
-  it('goes on after the operator has been down for longer than timeouts.drain', async () => {
+  it('goes on after the operator has been down for longer than timeouts.drain @search', async () => {
     const site = await drained({}, [vm(300, 'pve3', 8)]);
     site.control.lockGuest(300, 'snapshot');
     site.change(RETURN);
@@ -336,7 +337,7 @@ describe('a drain whose action is changed to Return', function () {
     expect(await site.result()).to.equal(ALL_BACK);
   });
 
-  it('gives up on a guest that stays locked for timeouts.drain', async () => {
+  it('gives up on a guest that stays locked for timeouts.drain @search', async () => {
     const site = await drained({ timeouts: { drain: '20m', reboot: '20m' } });
     site.control.lockGuest(300, 'snapshot');
     site.change(RETURN);
@@ -361,7 +362,7 @@ describe('a drain whose action is changed to Return', function () {
     expect(await site.result()).to.equal(ALL_BACK);
   });
 
-  it('outlasts timeouts.drain for as long as guests come home', async () => {
+  it('outlasts timeouts.drain for as long as guests come home @search', async () => {
     const own = [300, 301, 302].map((vmid) =>
       vm(vmid, 'pve3', 2, { disks: [{ storage: 'zfs', size: '400Gi' }] }),
     );

@@ -7,6 +7,7 @@ import { DRAIN, sitesToDrain } from '../../support/maintenance/drain-of-three.ts
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RETURN = { action: 'Return' };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always' };
@@ -28,7 +29,7 @@ describe('a return that is under way', function () {
   }
 
   for (const work of ['a drain', 'a reboot']) {
-    it(`says in Ready what it does or waits for at each stage after ${work}`, async () => {
+    it(`says in Ready what it does or waits for at each stage after ${work}${searchUnless(work === 'a reboot')}`, async () => {
       const site = work === 'a drain' ? await drainedSite() : await openSite();
       if (work === 'a drain') site.change(RETURN);
       else site.addMaintenance(REBOOT);

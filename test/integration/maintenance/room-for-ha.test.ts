@@ -26,7 +26,7 @@ const MAKES_ROOM = 'it is on pve2, and moves to make room there for the guests t
 
 describe("cslb reboot if another guest has to leave HA's target", () => {
   for (const version of ['8.4', '9.1', '9.2'] as const)
-    it(`moves that guest first on ${version}, says why, and brings it back with --return`, async () => {
+    it(`moves that guest first on ${version}, says why, and brings it back with --return${searchUnless(version !== '9.1')}`, async () => {
       const lab = await openLab(GUESTS, { ...RANKED, version }, MIGRATE);
       const { code, text } = await lab.cslb('reboot pve1 --return');
       expect(code, text).to.equal(0);
@@ -61,7 +61,7 @@ describe("cslb reboot if another guest has to leave HA's target", () => {
   });
 
   for (const words of ['reboot', 'reboot --no-return'])
-    it(`keeps the memory limit through every turn of ${words}`, async () => {
+    it(`keeps the memory limit through every turn of ${words}${searchUnless(words === 'reboot')}`, async () => {
       const lab = await openLab(GUESTS, RANKED, MIGRATE);
       const { code, text } = await lab.cslb(words);
       expect(code, text).to.equal(0);

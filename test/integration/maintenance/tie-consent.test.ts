@@ -18,6 +18,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
@@ -81,7 +82,7 @@ describe('consent to a maintenance:', function () {
   }
 
   for (const [kind, [scenario, risk]] of Object.entries(TIED)) {
-    it(`a NodeMaintenance that drains breaks the tie ${kind} only with ignoreTies, which its stall names`, async () => {
+    it(`a NodeMaintenance that drains breaks the tie ${kind} only with ignoreTies, which its stall names${searchUnless(kind === 'BackupJob')}`, async () => {
       const stalled = await maintain(scenario, DRAIN);
       expect(stalled.moves).to.deep.equal([]);
       expect(stalled.ready).to.include(risk).and.include(`set \`migration.ignoreTies: [${kind}]\``);
@@ -90,7 +91,7 @@ describe('consent to a maintenance:', function () {
       ).to.have.length(1);
     });
 
-    it(`cslb drain --yes breaks the tie ${kind} only with --ignore-tie`, async () => {
+    it(`cslb drain --yes breaks the tie ${kind} only with --ignore-tie${searchUnless(kind === 'OtherTool')}`, async () => {
       const { cslb, nodeOf } = await open(scenario);
       const refused = await cslb('drain pve1 --yes');
       expect(refused.text).to.include(`add --ignore-tie ${kind}.`);
@@ -111,7 +112,7 @@ describe('consent to a maintenance:', function () {
   }
 
   for (const kind of ['BackupJob', 'OtherTool', 'NodeBoundTool'] as const) {
-    it(`cslb reboot --yes breaks the tie ${kind}, and brings the guest home`, async () => {
+    it(`cslb reboot --yes breaks the tie ${kind}, and brings the guest home${searchUnless(kind !== 'OtherTool')}`, async () => {
       const { cslb, nodeOf, migrations } = await open(TIED[kind][0]);
       const { code, text } = await cslb('reboot pve1 --yes');
       expect([code, nodeOf(100), migrations()], text).to.deep.equal([0, 'pve1', 2]);

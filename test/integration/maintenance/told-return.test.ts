@@ -155,7 +155,7 @@ describe('the status of a reboot', function () {
     }
   });
 
-  it('names no container as away once the policy has lifted placement.overcommit', async () => {
+  it('names no container as away once the policy has lifted placement.overcommit @search', async () => {
     const site = await openSite(GENEROUS_LIMITS);
     const ready = site.maintain(
       { ...REBOOT, migration: { containers: 'Restart' } },
@@ -181,7 +181,7 @@ describe('the status of a reboot', function () {
     );
   });
 
-  it('names no guest as away with placement.failures, although the drain has just restarted containers', async () => {
+  it('names no guest as away with placement.failures, although the drain has just restarted containers @search', async () => {
     const guests = [
       vm(100, 'pve1', 6, using(5)),
       container(101, 'pve1', 8, using(4)),

@@ -7,6 +7,7 @@ import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { FAULTS, HIDING_TOKENS, withOldDisk } from '../../support/maintenance/old-storage.ts';
 import { HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve1'], migration: { containers: 'Restart' } };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
@@ -27,7 +28,7 @@ describe('a guest with a disk on an old storage', function () {
   for (const type of ['qemu', 'lxc'] as const) {
     for (const version of ['8.4', '9.2'] as const) {
       for (const [storage, fact] of FAULTS) {
-        it(`stalls a drain at once if the storage of its unused disk ${fact} (${type}, ${version})`, async () => {
+        it(`stalls a drain at once if the storage of its unused disk ${fact} (${type}, ${version})${searchUnless((type === 'qemu') === (version === '9.2'))}`, async () => {
           const site = await open({ storage, guest: { type }, version });
           const ready = site.maintain(DRAIN);
           await site.pass(2);
@@ -39,7 +40,7 @@ describe('a guest with a disk on an old storage', function () {
         });
       }
 
-      it(`moves if the shared storage of its unused disk is unreachable (${type}, ${version})`, async () => {
+      it(`moves if the shared storage of its unused disk is unreachable (${type}, ${version})${searchUnless((type === 'qemu') === (version === '8.4'))}`, async () => {
         const site = await open({ storage: { unreachable: true }, guest: { type }, version });
         site.maintain(DRAIN);
         await site.pass(10);
@@ -55,14 +56,14 @@ describe('a guest with a disk on an old storage', function () {
       expect(ready()).to.include(`delete the storage in Proxmox, and then remove unused0 from ${place}`);
     });
 
-    it(`is not told to delete a storage that other nodes use (${type})`, async () => {
+    it(`is not told to delete a storage that other nodes use (${type})${searchUnless(type === 'qemu')}`, async () => {
       const site = await open({ storage: { nodes: ['pve2', 'pve3'] }, guest: { type } });
       const ready = site.maintain(DRAIN);
       await site.pass(2);
       expect(ready()).to.include('Enable the storage there').and.not.include('delete the storage');
     });
 
-    it(`waits while the storage of an attached disk is unreachable (${type})`, async () => {
+    it(`waits while the storage of an attached disk is unreachable (${type})${searchUnless(type === 'qemu')}`, async () => {
       const site = await open({ storage: { unreachable: true }, guest: { type }, kind: 'disk' });
       const ready = site.maintain(DRAIN);
       await site.pass(3);
@@ -70,7 +71,7 @@ describe('a guest with a disk on an old storage', function () {
       expect(site.moved()).to.not.include(100);
     });
 
-    it(`goes down with its node and starts again if the storage of its unused disk is deleted (${type})`, async () => {
+    it(`goes down with its node and starts again if the storage of its unused disk is deleted (${type})${searchUnless(type === 'lxc')}`, async () => {
       const site = await open({ storage: { deleted: true }, guest: { type } });
       site.maintain(REBOOT);
       await site.pass(25);
@@ -79,7 +80,7 @@ describe('a guest with a disk on an old storage', function () {
       expect(site.moved()).to.deep.equal([101, 101]);
     });
 
-    it(`is not shut down if the storage of an attached disk is disabled (${type})`, async () => {
+    it(`is not shut down if the storage of an attached disk is disabled (${type})${searchUnless(type === 'qemu')}`, async () => {
       const site = await open({ storage: { disabled: true }, guest: { type }, kind: 'disk' });
       const ready = site.maintain(REBOOT);
       await site.pass(10);
@@ -175,7 +176,7 @@ describe('a guest with a disk on an old storage', function () {
   }
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`is left alone by ${strategy}, which moves the other guest`, async () => {
+    it(`is left alone by ${strategy}, which moves the other guest${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await open({ storage: { disabled: true }, guest: HA, gibibytes: 28 });
       site.operate({ strategy });
       await site.pass(20);

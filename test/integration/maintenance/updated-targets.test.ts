@@ -8,6 +8,7 @@ import { homeRules } from '../../support/maintenance/bad-boot-site.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
@@ -70,7 +71,7 @@ describe('cslb while a cluster is being updated', function () {
     ['9.3', '9.2', '9.2'],
     ['9.2', '8.4', '8.4'],
   ] as const)
-    it(`drains pve3 so that its guests can return, with the releases ${versions.join(', ')}`, async () => {
+    it(`drains pve3 so that its guests can return, with the releases ${versions.join(', ')}${searchUnless(versions[0] === '9.3')}`, async () => {
       const { cslb, places } = await open(withVersions(...versions));
       await cslb('drain pve3 --yes --restart-containers');
       expect(places()).to.deep.equal(['pve2', 'pve2']);

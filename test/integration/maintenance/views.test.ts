@@ -4,6 +4,7 @@ import { guestsOfNode } from '../../../src/presentation/node-guests.ts';
 import { askPlugin as ask } from '../../support/maintenance/ask-plugin.ts';
 import { DRAIN, sitesToDrain } from '../../support/maintenance/drain-of-three.ts';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RETURN = { action: 'Return' };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always', afterwards: 'Return' };
@@ -191,7 +192,7 @@ describe('the views of a maintenance', function () {
       ['a drain', DRAIN],
       ['a reboot', REBOOT],
     ] as const)
-      it(`lists all three guests throughout, after ${cause}`, async () => {
+      it(`lists all three guests throughout, after ${cause}${searchUnless(spec === REBOOT)}`, async () => {
         const site = await openSite();
         site.addMaintenance(spec);
         if (spec === DRAIN) await site.finish().then(() => site.change(RETURN));

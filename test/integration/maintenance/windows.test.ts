@@ -5,6 +5,7 @@ import { STOPPED } from '../../../src/api/resource.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const TIE = { tags: ['terraform'] };
 const disk = (gibibytes: number) => ({ disks: [{ storage: 'zfs', size: `${gibibytes}Gi` }] });
@@ -157,7 +158,7 @@ describe('a reboot with a window', function () {
   });
 
   for (const gates of [undefined, ['AfterReboot']])
-    it(`brings only the tied guests back to a half-drained node${gates ? ', and passes no gate for that' : ''}`, async () => {
+    it(`brings only the tied guests back to a half-drained node${gates ? ', and passes no gate for that' : ''}${searchUnless(gates !== undefined)}`, async () => {
       const site = await open(MIXED, { gates });
       await site.until(() => site.migrations.length === 4);
       site.closeWindow();
@@ -267,7 +268,7 @@ describe('a reboot of a node whose guests only its own backup job saves', functi
     ['shared storage', {}, 32],
     ['local disks', disk(50), 59],
   ] as const)
-    it(`waits for a job that would start during the turn of guests on ${storage}, and names them all`, async () => {
+    it(`waits for a job that would start during the turn of guests on ${storage}, and names them all${searchUnless(storage === 'local disks')}`, async () => {
       const site = await open(
         [100, 101, 102].map((vmid) => vm(vmid, 'pve1', 4, traits)),
         {},
