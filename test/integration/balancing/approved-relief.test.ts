@@ -24,7 +24,7 @@ for (const strategy of ['Cslb', 'Optimize'])
 
     for (const [name, nodes] of Object.entries(EXCHANGES))
       for (const cpu of [9.5, 2])
-        it(`runs whole on ${name} nodes after a restart, while the busy guest dips to ${cpu} CPUs${searchUnless(strategy === 'Cslb' || cpu === 2)}`, async () => {
+        it(`runs whole on ${name} nodes after a restart, while the busy guest dips to ${cpu} CPUs${searchUnless((strategy === 'Cslb') === (cpu === 9.5))}`, async () => {
           const { world, plan, approve, control } = await waiting(nodes);
           control.setDemand(100, { cpu });
           await Promise.all([world.operator.restart('ByKill', MINUTE_MS), world.pass(6 * MINUTE_MS)]);
@@ -69,7 +69,7 @@ for (const strategy of ['Cslb', 'Optimize'])
       expect(world.condition('Ready')?.message).to.contain('locked (backup). It stays approved');
     });
 
-    it('is the plan that Ready describes after the load has changed', async () => {
+    it(`is the plan that Ready describes after the load has changed${searchUnless(strategy === 'Cslb')}`, async () => {
       const { world, plan, control } = await waiting([Array(8).fill([6, 0.2]), [[11, 0.2]], [[11, 0.2]]]);
       for (let vmid = 100; vmid < 108; vmid += 1) control.setDemand(vmid, { memory: 4.5 * 2 ** 30 });
       await world.pass(30 * MINUTE_MS);

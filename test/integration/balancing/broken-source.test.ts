@@ -34,7 +34,7 @@ describe('a full node that no guest can leave', () => {
   }
 
   for (const nodeCount of [3, 4]) {
-    it(`does not hold up the relief of another full node among ${nodeCount} nodes`, async () => {
+    it(`does not hold up the relief of another full node among ${nodeCount} nodes${searchUnless(nodeCount === 3)}`, async () => {
       const site = await start(guestsOn(2, 8, FULL), nodeCount);
       site.operate();
       await site.pass(20);
@@ -54,7 +54,7 @@ describe('a full node that no guest can leave', () => {
       ['the only target', '3200Mi'],
       ['the whole policy', '500Mi'],
     ] as const) {
-      it(`does not hold up a node that fills up after its failures have paused ${paused}, under ${strategy}${searchUnless((strategy === 'Cslb') === (paused === 'the only target'))}`, async () => {
+      it(`does not hold up a node that fills up after its failures have paused ${paused}, under ${strategy}${searchUnless((strategy === 'Cslb') === (paused === 'the whole policy'))}`, async () => {
         const site = await start(guestsOn(2, 8, { cpu: 0.1, memory }));
         site.operate({ strategy });
         await site.pass(340);

@@ -3,12 +3,13 @@
 import { expect } from 'chai';
 import { MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { smallVms, waitingSites } from '../../support/closed-loop/waiting-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 describe('an approved run that copies local disks to one target', () => {
   const start = waitingSites();
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`starts no migration of ${strategy} that would overload the target after its own guests have become busy`, async () => {
+    it(`starts no migration of ${strategy} that would overload the target after its own guests have become busy${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await start(
         [smallVms(13, 0.9), smallVms(3, 0.3)],
         { strategy, migration: { localDisks: true } },

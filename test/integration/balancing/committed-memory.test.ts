@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { sizedCluster, warmVms, withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 for (const strategy of ['Cslb', 'Optimize']) {
   describe(`the whole operator with ${strategy}, on nodes that are sized for their own guests`, () => {
@@ -24,7 +25,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
     });
 
     for (const type of ['lxc', 'qemu'] as const) {
-      it(`leaves a stopped VM that memory although an idle ${type} guest overcommits another node`, async () => {
+      it(`leaves a stopped VM that memory although an idle ${type} guest overcommits another node${searchUnless((strategy === 'Cslb') === (type === 'lxc'))}`, async () => {
         const { guests = [], ...scenario } = withWindowsVm();
         const idle = vm(399, 'pve3', 60, { type, uptime: '240h', demand: { cpu: 0.01, memory: '512Mi' } });
         const warm = guests.map((guest) => ({ ...guest, uptime: '240h' }));
@@ -35,7 +36,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       });
     }
 
-    it('names the stopped VM, and uses its room once the user follows the advice', async () => {
+    it(`names the stopped VM, and uses its room once the user follows the advice${searchUnless(strategy === 'Cslb')}`, async () => {
       const world = await withStoppedVm();
       expect(world.condition('Ready')?.message)
         .to.include('pve1 has committed its free memory to windows (100), which is stopped')
@@ -54,7 +55,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()[0]).to.include({ target: 'pve1' });
     });
 
-    it("keeps a stopped VM's room while a retired VM on a full node is backed up", async () => {
+    it(`keeps a stopped VM's room while a retired VM on a full node is backed up${searchUnless(strategy === 'Optimize')}`, async () => {
       const retired = vm(900, 'pve2', 16, { status: 'stopped' });
       const world = await start(sizedCluster([...(withWindowsVm().guests ?? []), retired]), { strategy });
       await world.pass(3 * MINUTE_MS);
@@ -64,7 +65,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()).to.deep.equal([]);
     });
 
-    it('leaves booted VMs the memory to grow after the window, and trades none for a warm VM', async () => {
+    it(`leaves booted VMs the memory to grow after the window, and trades none for a warm VM${searchUnless(strategy === 'Cslb')}`, async () => {
       const ramp = [
         { at: '282m', value: '1Gi' },
         { at: '290m', value: '3950Mi' },
@@ -82,7 +83,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations().map(({ target }) => target)).to.deep.equal(['pve1']);
     });
 
-    it("sends no guest to a node while the host's own memory only dips", async () => {
+    it(`sends no guest to a node while the host's own memory only dips${searchUnless(strategy === 'Optimize')}`, async () => {
       const small = warmVms(1, 12, { uptime: '1s', demand: { cpu: 0.2, memory: '1Gi' } });
       const world = await start(sizedCluster([...small, ...warmVms(2, 11), ...warmVms(3, 11)], '11Gi'), {
         strategy,

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { container, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const DAY_MINUTES = 1_440;
 const HOSTS = nodes(3, 16, '32Gi').map((node) => ({ ...node, base: { cpu: 0.05, memory: '1536Mi' } }));
@@ -47,7 +48,7 @@ describe('the whole operator, beside containers', () => {
     ['Optimize', '9.2'],
     ['Cslb', '8.4'],
   ] as const) {
-    it(`leaves a running container the memory for its nightly job, with ${strategy} on version ${version}`, async () => {
+    it(`leaves a running container the memory for its nightly job, with ${strategy} on version ${version}${searchUnless(strategy === 'Optimize' || version === '8.4')}`, async () => {
       const site = await start(besideJob([60, DAY_MINUTES + 60]), version);
       await site.pass(DAY_MINUTES + 45);
       site.operate({ strategy });

@@ -5,6 +5,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { guestsUsing, PINNED } from '../../support/closed-loop/failing-labs.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { HA, ordinaryCluster } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const onZfs = (...sizes: readonly string[]) => ({ disks: sizes.map((size) => ({ storage: 'zfs', size })) });
 const EFI_DISK = { storage: 'zfs', size: '1Mi', kind: 'efi' } as const;
@@ -57,7 +58,7 @@ describe('the progress of a live migration that copies disks', function () {
     'an EFI disk that comes last': { disks: [...onZfs('100Gi').disks, EFI_DISK] },
     'a guest of HA': { ...onZfs('100Gi'), ...HA },
   })) {
-    it(`rises with the bytes of all disks and the memory, for ${title}`, async () => {
+    it(`rises with the bytes of all disks and the memory, for ${title}${searchUnless(!['one disk', 'four disks'].includes(title))}`, async () => {
       const samples = await follow(await relieve(traits));
       expect(samples).to.have.length.above(20);
       // The status is rounded down to ten points, and is one poll old.
@@ -67,7 +68,7 @@ describe('the progress of a live migration that copies disks', function () {
   }
 
   for (const restartPercent of [5, 55, 95]) {
-    it(`is true or absent after the operator restarts at ${restartPercent}%`, async () => {
+    it(`is true or absent after the operator restarts at ${restartPercent}%${searchUnless(restartPercent === 55)}`, async () => {
       const site = await relieve(onZfs('20Gi', '60Gi', '60Gi'));
       const transfer = () =>
         ['pve2', 'pve3'].flatMap((node) => site.proxmox.cluster.network.incoming(node))[0];

@@ -5,6 +5,7 @@ import { APPROVE } from '../../../src/api/resource.ts';
 import { MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { runBackupsOn } from '../../support/simulator/backup-scheduler.ts';
 
 /** A Sunday at 01:00. */
@@ -49,7 +50,7 @@ describe('the whole operator, before a backup job', () => {
     ['with Optimize', WEEKLY, 'Optimize', '9.2'],
     ['if that job is in vzdump.cron', { ...WEEKLY, legacy: true }, 'Cslb', '8.4'],
   ] as const) {
-    it(`names the job that starts as the window opens, and balances after it, ${situation}`, async () => {
+    it(`names the job that starts as the window opens, and balances after it, ${situation}${searchUnless(situation !== 'with Cslb')}`, async () => {
       const site = await start(clusterWith([job], undefined, version), 2);
       site.operate({ strategy, windows: WINDOWS });
       await site.pass(2.5);

@@ -79,14 +79,14 @@ describe('the operator, while migrations fail,', function () {
   }
 
   for (const strategy of STRATEGIES) {
-    it(`sends the only guest that can move to the other target after one failure, under ${strategy}`, async () => {
+    it(`sends the only guest that can move to the other target after one failure, under ${strategy}${searchUnless(strategy === 'Cslb')}`, async () => {
       const guests = [...loneContainer(), ...TWO_TARGETS];
       const site = await operate(guests, ({ target }) => target === 'pve3', { strategy });
       await passUntil(site, isRelieved(site), 180);
       expect(site.migrations.map(({ target }) => target)).to.deep.equal(['pve3', 'pve2']);
     });
 
-    it(`prefers the target that has failed less often, under ${strategy}`, async () => {
+    it(`prefers the target that has failed less often, under ${strategy}${searchUnless(strategy === 'Optimize')}`, async () => {
       const guests = [...guestsUsing(7.5, { first: 100, count: 8, node: 'pve1' }), ...TWO_TARGETS];
       let hasFailedOnPve2 = false;
       const site = await operate(
@@ -106,7 +106,7 @@ describe('the operator, while migrations fail,', function () {
       ['a full node', 6],
       ['an uneven cluster', 3],
     ] as const) {
-      it(`tries the small VMs of ${title} before it repeats a large one's migration, under ${strategy}`, async () => {
+      it(`tries the small VMs of ${title} before it repeats a large one's migration, under ${strategy}${searchUnless((strategy === 'Cslb') === (title === 'a full node'))}`, async () => {
         const guests = [
           ...guestsUsing(9, { first: 100, count: 4, node: 'pve1' }),
           ...guestsUsing(3.8, { first: 110, count: smallGuests, node: 'pve1' }),
@@ -224,7 +224,7 @@ describe('the operator, while migrations fail,', function () {
   for (const [seed, failuresIfRepeated] of DRAWN_LABS) {
     const { fault, spec, scenario, fails } = drawFailingLab(seed);
 
-    it(`fails less than ${failuresIfRepeated} times in a day of drawn lab ${seed}, whose fault is ${fault}${searchUnless(seed === 3)}`, async () => {
+    it(`fails less than ${failuresIfRepeated} times in a day of drawn lab ${seed}, whose fault is ${fault}${searchUnless(seed === 12)}`, async () => {
       const site = await openSite(scenario);
       await site.pass(10);
       const start = site.clock.now();

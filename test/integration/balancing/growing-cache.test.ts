@@ -14,6 +14,7 @@ import { policyArguments } from '../../support/commands/memory-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { openHaLab } from '../../support/maintenance/ha-lab.ts';
 import { HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** Lets time pass, and returns the most memory that the status has shown for a node, in percent. */
 async function mostShown(site: SiteWithPast, position: number, minutes: number): Promise<number> {
@@ -55,7 +56,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
     });
 
     for (const minutes of [3, 9]) {
-      it(`moves no guest if the operator starts ${minutes} minutes after such a backup`, async () => {
+      it(`moves no guest if the operator starts ${minutes} minutes after such a backup${searchUnless((strategy === 'Cslb') === (minutes === 3))}`, async () => {
         const site = await startSite(evenLab());
         await site.pass(20);
         backUpFirstGuest(site, 'pve1', 8);
@@ -80,7 +81,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
     });
 
     for (const zfsCache of ['4Ki', '6Gi']) {
-      it(`relieves a host with a cache of ${zfsCache} within five minutes if its own memory grows`, async () => {
+      it(`relieves a host with a cache of ${zfsCache} within five minutes if its own memory grows${searchUnless((strategy === 'Cslb') === (zfsCache === '6Gi'))}`, async () => {
         const site = await settled(labOf([3, 3, 3], () => ({ zfsCache })));
         setHostMemory(site, 'pve1', 38);
         await site.pass(5);
@@ -91,7 +92,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       });
     }
 
-    it('relieves a host whose own memory grows while its cache cannot be read', async () => {
+    it(`relieves a host whose own memory grows while its cache cannot be read${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await settled(labOf([3, 3, 3], () => ({ zfsCache: '6Gi' })));
       site.failingPaths.push(/pve1\/rrddata$/);
       setHostMemory(site, 'pve1', 38);
@@ -99,7 +100,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(site.migrations[0]).to.include({ source: 'pve1' });
     });
 
-    it('shows the growth of a host while guests of another node have stale migration locks', async () => {
+    it(`shows the growth of a host while guests of another node have stale migration locks${searchUnless(strategy === 'Optimize')}`, async () => {
       const site = await settled(
         labOf([4, 4, 4], () => ({ zfsCache: '1Gi' })),
         { mode: 'DryRun' },
@@ -158,7 +159,7 @@ describe('a reboot on Proxmox VE 9 that begins after backups have filled the cac
     ['may shut guests down', { guestsThatMayShutDown: VMIDS }],
     ['may not shut guests down', {}],
   ] as const)
-    it(`starts at once, raises no Warning, and moves only its own guests, if it ${title}`, async () => {
+    it(`starts at once, raises no Warning, and moves only its own guests, if it ${title}${searchUnless(title === 'may shut guests down')}`, async () => {
       const site = await startSite(evenLab);
       await site.pass(3);
       site.operate({ mode: 'DryRun' });
@@ -180,7 +181,7 @@ describe("a reboot on Proxmox VE 9 whose targets' hosts have grown beside an unc
   const startSite = sitesWithPast();
 
   for (const minutes of [2, 10])
-    it(`keeps the memory limit if it begins ${minutes} minutes later`, async () => {
+    it(`keeps the memory limit if it begins ${minutes} minutes later${searchUnless(minutes === 2)}`, async () => {
       const site = await startSite(
         labOf([4, 4, 4], () => ({ ...SMALL_UNCAPPED_CACHE, zfsCacheAtStart: '10Gi' })),
       );
@@ -218,7 +219,7 @@ describe("a reboot on Proxmox VE 9 whose targets' hosts have taken the room for 
 
   for (const zfsCache of ['4Ki', '6Gi', '63Gi'])
     for (const minutes of [4, 10])
-      it(`waits for room ${minutes} minutes later, beside a cache that may use ${zfsCache}`, async () => {
+      it(`waits for room ${minutes} minutes later, beside a cache that may use ${zfsCache}${searchUnless((zfsCache === '6Gi') === (minutes === 10))}`, async () => {
         const site = await afterGrowth(zfsCache);
         await site.pass(minutes);
         await expectWaitForRoom(site);
@@ -274,7 +275,7 @@ describe('cslb reboot on Proxmox VE 9, while copies of local disks fill the ZFS 
     ['110Gi', { zfsCache: '16Gi', zfsCacheAtStart: '1Gi' }],
     ['130Gi', { zfsCache: '16Gi' }],
   ] as const)
-    it(`reboots all nodes and returns all guests, with disks of ${size} and caches of ${cache.zfsCache}`, async () => {
+    it(`reboots all nodes and returns all guests, with disks of ${size} and caches of ${cache.zfsCache}${searchUnless(cache.zfsCache === '16Gi')}`, async () => {
       const hosts = nodes(3, 16, '32Gi').map((node) => ({ ...node, ...cache }));
       const traits = { demand: { cpu: 0.1, memory: '3800Mi' }, disks: [{ storage: 'zfs', size }] };
       const guests = hosts.flatMap(({ name }, position) =>

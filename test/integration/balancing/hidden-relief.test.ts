@@ -2,12 +2,13 @@
 
 import { expect } from 'chai';
 import { smallVms, waitingSites, windowAt } from '../../support/closed-loop/waiting-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 describe('a relief that waits for its window while another node becomes overloaded', () => {
   const start = waitingSites();
 
   for (const mode of ['Approve', 'Automatic']) {
-    it(`stays in the mode ${mode}, and Ready names the other node with advice that relieves it`, async () => {
+    it(`stays in the mode ${mode}, and Ready names the other node with advice that relieves it${searchUnless(mode === 'Approve')}`, async () => {
       const spec = { strategy: 'Cslb', mode, ...windowAt('1:40') };
       const site = await start([smallVms(8, 2), smallVms(8), smallVms(8, 1.1)], spec);
       const { world, pass, plan, ready, setCpu } = site;

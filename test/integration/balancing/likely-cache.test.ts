@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import type { NodeDocument, StorageDocument } from '../../../simulator/scenario/document.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const NFS = { name: 'ceph', type: 'nfs', content: 'images', shared: true, size: '4Ti' } as const;
 const POOL: StorageDocument = { name: 'tank', type: 'zfspool', content: 'images', nodes: ['pve1'] };
@@ -45,7 +46,7 @@ describe('a node of Proxmox VE 8 that uses much memory beside its guests', () =>
       expect(site.ready()).to.include('set load.zfsCache');
     });
 
-    it(`is not filled beyond relieveAbove under ${strategy} if a service only looks like a cache`, async () => {
+    it(`is not filled beyond relieveAbove under ${strategy} if a service only looks like a cache${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await start([2, 13, 13], { base: { memory: '16Gi' } });
       site.operate({ strategy });
       await site.pass(60);
@@ -68,7 +69,7 @@ describe('a node of Proxmox VE 8 that uses much memory beside its guests', () =>
     drainNodes: (site) => site.operate({ strategy: 'Optimize', placement: { drainNodes: ['pve2'] } }),
   };
   for (const [name, drain] of Object.entries(DRAINS)) {
-    it(`is not filled beyond relieveAbove by ${name} if a service only looks like a cache`, async () => {
+    it(`is not filled beyond relieveAbove by ${name} if a service only looks like a cache${searchUnless(name !== 'a reboot')}`, async () => {
       const site = await start([2, 9, 8], { base: { memory: '14Gi' } });
       drain(site);
       for (let minutes = 0; minutes < 15; minutes += 1) {

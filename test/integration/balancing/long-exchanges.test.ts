@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { highest } from '../../support/closed-loop/full-cluster.ts';
 import { LONG_EXCHANGES, longExchangeCluster } from '../../support/closed-loop/long-exchanges.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const CSLB = { strategy: 'Cslb' };
 /** The only exchange takes 6 GiB off pve1, brings 16 GiB to it, and then moves a busy VM. */
@@ -12,7 +13,7 @@ describe('the whole operator with Cslb, if a busy guest fits only after several 
   const start = balancedClusters();
 
   for (const [count, sizes] of Object.entries(LONG_EXCHANGES)) {
-    it(`relieves the node in one plan of at most ${count} migrations, within 92% memory`, async () => {
+    it(`relieves the node in one plan of at most ${count} migrations, within 92% memory${searchUnless(count === '5')}`, async () => {
       const world = await start(longExchangeCluster(sizes), CSLB);
       await world.pass(20 * MINUTE_MS, () => world.plans.length > 0);
       expect(world.migrations()).to.have.lengthOf.at.most(Number(count));
@@ -42,7 +43,7 @@ describe('the whole operator with Cslb, if a busy guest fits only after several 
   });
 
   for (const position of [0, 2]) {
-    it(`stays within 92% memory if migration ${position + 1} of five fails`, async () => {
+    it(`stays within 92% memory if migration ${position + 1} of five fails${searchUnless(position === 2)}`, async () => {
       const world = await start(longExchangeCluster(LONG_EXCHANGES[5]), { ...CSLB, mode: 'Approve' });
       await world.pass(MINUTE_MS);
       const { id, migrations } = world.status().plan ?? expect.fail('no plan');

@@ -4,6 +4,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { interruptCorosyncAtStart } from '../../support/maintenance/quorum-faults.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const OUTAGE_MS = 30_000;
 const RESTARTS = { migration: { containers: 'Restart' } };
@@ -29,7 +30,7 @@ describe('a quorum that is lost before a migration locks its guest', () => {
 
   for (const [name, [kind, more]] of Object.entries(KINDS)) {
     for (const outageMs of [OUTAGE_MS, 100_000]) {
-      it(`costs an approved plan no migration of ${name} after ${outageMs / 1_000} s, and blames nobody`, async () => {
+      it(`costs an approved plan no migration of ${name} after ${outageMs / 1_000} s, and blames nobody${searchUnless((name === 'a VM') === (outageMs === OUTAGE_MS))}`, async () => {
         const site = await offered(guestsOn('pve1', 6, kind, more));
         interruptCorosyncAtStart(site, outageMs);
         site.approve();
@@ -51,7 +52,7 @@ describe('a quorum that is lost before a migration locks its guest', () => {
       });
     }
 
-    it(`costs ${name} no return after a reboot`, async () => {
+    it(`costs ${name} no return after a reboot${searchUnless(name === 'a VM under HA')}`, async () => {
       const site = await openSite(guestsOn('pve3', 3, kind, more), { migrationBandwidth: '280Mi' });
       site.maintain({ nodes: ['pve3'], onlyIf: 'Always', afterwards: 'Return', ...RESTARTS });
       await site.until(() => site.maintenance().nodes?.[0]?.state === 'Rebooting');

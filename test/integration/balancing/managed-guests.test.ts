@@ -18,6 +18,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 type Traits = Partial<GuestDocument>;
 
@@ -146,7 +147,7 @@ describe('guests that another tool manages', function () {
   ];
 
   for (const [traits, mark] of MARKS) {
-    it(`stay with ${JSON.stringify(traits)}, also in the plan from a plain or an anonymised snapshot`, async () => {
+    it(`stay with ${JSON.stringify(traits)}, also in the plan from a plain or an anonymised snapshot${searchUnless(!/tofu|Pulumi|kubemox|Karpenter/i.test(mark))}`, async () => {
       const cslb = await commandsFor(crowded(traits));
       const snapshots = [await cslb('snapshot'), await cslb('snapshot', '--anonymise')];
       const sources = snapshots.map((text, at) => ['--snapshot', labs.save(`${at}.json`, text)]);

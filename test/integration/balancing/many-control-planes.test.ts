@@ -7,6 +7,7 @@ import {
 } from '../../support/closed-loop/balanced-cluster.ts';
 import { highest } from '../../support/closed-loop/full-cluster.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const membersOn = (hosts: readonly number[]) =>
   hosts.map((host, position) =>
@@ -21,7 +22,7 @@ describe('the whole operator with more control-plane VMs than hosts', () => {
   const start = balancedClusters();
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`spreads seven VMs from 5/1/1 to 3/2/2 under ${strategy}, and then advises no migration`, async () => {
+    it(`spreads seven VMs from 5/1/1 to 3/2/2 under ${strategy}, and then advises no migration${searchUnless(strategy === 'Cslb')}`, async () => {
       const { judge: _, ...scenario } = ordinaryCluster(membersOn([1, 1, 1, 1, 1, 2, 3]));
       const world = await start(scenario, { strategy });
       await world.pass(15 * MINUTE_MS);

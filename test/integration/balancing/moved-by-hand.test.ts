@@ -5,6 +5,7 @@ import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { guestsOn, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { HA, nodes, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const HOUR_MS = 3_600_000;
 const OLD = { uptime: '200h' };
@@ -89,7 +90,7 @@ describe('after an admin has moved a guest, the commands', () => {
 
   for (const [kind, traits] of KINDS) {
     for (const list of ['still lists', 'has dropped']) {
-      it(`return ${kind} only after a day if the cluster ${list} its task`, async () => {
+      it(`return ${kind} only after a day if the cluster ${list} its task${searchUnless((kind === 'a plain VM') === (list === 'still lists'))}`, async () => {
         const lab = await start(withLargeVm(traits));
         const nodeOfVm = () => lab.simulator.cluster.guests().find(({ vmid }) => vmid === 300)?.node;
         moveByHand(lab.simulator, 300, 'pve1');

@@ -7,6 +7,7 @@ import { type Fault, PASSING_FAULTS } from '../../support/maintenance/disturbanc
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GIB = 2 ** 30;
 const using = (vmid: number, node: string, gib: number, sizeGib = gib) =>
@@ -58,8 +59,9 @@ describe('an approved plan that meets an obstacle', () => {
     return site;
   }
 
-  for (const [name, fault] of Object.entries(FAULTS)) {
-    it(`makes all migrations if ${name} for 100 seconds of its run`, async () => {
+  // In CI, the faults take turns with the two moments.
+  for (const [turn, [name, fault]] of Object.entries(FAULTS).entries()) {
+    it(`makes all migrations if ${name} for 100 seconds of its run${searchUnless(turn % 2 === 1)}`, async () => {
       const site = await running();
       const end = fault(site, site.first);
       await site.pass(100 / 60);
@@ -69,7 +71,7 @@ describe('an approved plan that meets an obstacle', () => {
       expect(site.moved()).to.deep.equal(site.planned.toSorted());
     });
 
-    it(`makes all migrations if ${name} when it is approved`, async () => {
+    it(`makes all migrations if ${name} when it is approved${searchUnless(turn % 2 === 0)}`, async () => {
       const site = await offered();
       const end = fault(site, site.first);
       await site.pass(1);

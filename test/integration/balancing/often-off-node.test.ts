@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { besideOftenOffNode } from '../../support/closed-loop/often-off-node.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 describe('the whole operator, beside a node that is switched off every day', () => {
   const sites = sitesWithPast();
@@ -22,7 +23,7 @@ describe('the whole operator, beside a node that is switched off every day', () 
   }
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`sends it no guest with ${strategy}, and advises an exclusion`, async () => {
+    it(`sends it no guest with ${strategy}, and advises an exclusion${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await afterNights();
       site.operate({ strategy });
       await site.pass(15);

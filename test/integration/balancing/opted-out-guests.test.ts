@@ -9,6 +9,7 @@ import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import type { PolicySpec } from '../../support/lab/lab-objects.ts';
 import { type CommandWorld, openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const MINUTE_MS = 60_000;
 const TAGGED = { tags: ['pve-cslb-stay'] };
@@ -68,7 +69,7 @@ describe('a guest that has opted out of balancing', () => {
     ['auto-rebalance=0', FLAGGED],
   ] as const) {
     for (const strategy of ['Cslb', 'Optimize'] as const)
-      it(`with ${name} stays while ${strategy} moves others`, async () => {
+      it(`with ${name} stays while ${strategy} moves others${searchUnless((strategy === 'Cslb') === (traits === TAGGED))}`, async () => {
         const { pass, status, nodeOf } = await open(site(UNEVEN, traits, 2), {
           mode: 'Automatic',
           strategy,
@@ -78,14 +79,14 @@ describe('a guest that has opted out of balancing', () => {
         expect([100, 101].map(nodeOf)).to.deep.equal(['pve1', 'pve1']);
       });
 
-    it(`with ${name} leaves and returns in \`kubectl cslb reboot --return\``, async () => {
+    it(`with ${name} leaves and returns in \`kubectl cslb reboot --return\`${searchUnless(traits === TAGGED)}`, async () => {
       const { run, nodeOf } = await open(site([[4, 4], [4], [4]], traits));
       const { code, text } = await run('reboot pve1 --return --yes');
       expect([code, nodeOf(100)], text).to.deep.equal([0, 'pve1']);
       expect((await run('why 100')).text).to.match(/from pve\d to pve1/);
     });
 
-    it(`with ${name} leaves and returns in \`cslb reboot --return\``, async () => {
+    it(`with ${name} leaves and returns in \`cslb reboot --return\`${searchUnless(traits === FLAGGED)}`, async () => {
       const { run, simulator } = await withoutKubernetes(site([[4, 4], [4], [4]], traits));
       const { code, stderr } = await run('reboot pve1 --return --yes');
       expect(code, stderr).to.equal(0);
@@ -94,7 +95,7 @@ describe('a guest that has opted out of balancing', () => {
       ).to.have.length(2);
     });
 
-    it(`with ${name} returns to the node of its backup job after a reboot with --no-return`, async () => {
+    it(`with ${name} returns to the node of its backup job after a reboot with --no-return${searchUnless(traits === TAGGED)}`, async () => {
       const backupJobs = [{ id: 'own', node: 'pve1', storage: 'local', exclude: [101] }];
       const { run, nodeOf } = await open(site([[4, 4], [4], [4]], traits, 2, { backupJobs }));
       await run('reboot pve1 --yes --no-return');

@@ -5,6 +5,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const using = (cpu: number, gib: number) => ({ cpus: 4, demand: { cpu, memory: `${gib}Gi` } });
 const CROWDED = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 8, using(0.2, 7.5)));
@@ -101,7 +102,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(discarded()[0]).to.include(id);
     });
 
-    it('stays approved during a burst that saturates its target, and runs afterwards', async () => {
+    it(`stays approved during a burst that saturates its target, and runs afterwards${searchUnless(strategy === 'Cslb')}`, async () => {
       const { world, control, approve, first, discarded } = await waiting(BUSY);
       control.setDemand(200, { cpu: 4 });
       await world.pass(MINUTE_MS / 2);
@@ -116,7 +117,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(discarded()).to.deep.equal([]);
     });
 
-    it('stays approved during a backup of its guest, and runs afterwards', async () => {
+    it(`stays approved during a backup of its guest, and runs afterwards${searchUnless(strategy === 'Cslb')}`, async () => {
       const { world, control, approve, first } = await waiting(CROWDED);
       control.backup(first, 10 * MINUTE_MS);
       await world.pass(6 * MINUTE_MS);
@@ -126,7 +127,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()[0]).to.include({ vmid: first });
     });
 
-    it('stays approved while the load is briefly even right after a long backup of its guest', async () => {
+    it(`stays approved while the load is briefly even right after a long backup of its guest${searchUnless(strategy === 'Optimize')}`, async () => {
       const guests = [...CROWDED, vm(200, 'pve2', 20, using(0.2, 1))];
       const { world, control, approve, first, discarded } = await waiting(guests, 2, 'pve1', {
         tolerance: '40%',
@@ -145,7 +146,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()[0]).to.include({ vmid: first });
     });
 
-    it('names the command that removes a lock without a task, before and after the approval', async () => {
+    it(`names the command that removes a lock without a task, before and after the approval${searchUnless(strategy === 'Cslb')}`, async () => {
       const { world, control, approve, first } = await waiting(CROWDED);
       control.lockGuest(first, 'backup');
       await world.pass(6 * MINUTE_MS);
@@ -154,7 +155,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.condition('Ready')?.message).to.include(`\`qm unlock ${first}\``);
     });
 
-    it('stays approved while a third node of an overcommitted cluster cannot be read, and runs afterwards', async () => {
+    it(`stays approved while a third node of an overcommitted cluster cannot be read, and runs afterwards${searchUnless(strategy === 'Optimize')}`, async () => {
       const thin = [vm(200, 'pve2', 48, using(0.2, 1)), vm(300, 'pve3', 48, using(0.2, 13))];
       const guests = [...CROWDED, ...thin].map((guest) => ({ ...guest, uptime: '240h' }));
       const { world, control, approve, first, discarded } = await waiting(guests, 3);
@@ -181,7 +182,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()).to.deep.equal([]);
     });
 
-    it('gives way to the move of another guest once its guest has been locked for an hour', async () => {
+    it(`gives way to the move of another guest once its guest has been locked for an hour${searchUnless(strategy === 'Cslb')}`, async () => {
       const { world, control, first, isOffered } = await waiting(CROWDED);
       control.lockGuest(first, 'backup');
       await world.pass(55 * MINUTE_MS);
@@ -192,7 +193,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
         .and.not.include(first);
     });
 
-    it('stays approved while its target cannot be read, and runs afterwards', async () => {
+    it(`stays approved while its target cannot be read, and runs afterwards${searchUnless(strategy === 'Optimize')}`, async () => {
       const { world, control, approve, first } = await waiting(
         [...CROWDED, vm(300, 'pve3', 14, using(0.2, 13))],
         3,
@@ -204,7 +205,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()[0]).to.include({ vmid: first, target: 'pve2' });
     });
 
-    it('keeps its approval for the window although its target lacks memory for three minutes', async () => {
+    it(`keeps its approval for the window although its target lacks memory for three minutes${searchUnless(strategy === 'Cslb')}`, async () => {
       const spec = {
         windows: [{ schedule: '20 0 * * *', duration: '1h' }],
         interval: '1m',

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { GIB } from '../../../src/lib/bytes.ts';
 import { MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { smallVms, waitingSites, windowAt } from '../../support/closed-loop/waiting-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const UNEVEN_MEMORY = [smallVms(12), smallVms(7), smallVms(2)];
 const UNEVEN_CPU = [smallVms(8, 1.6), smallVms(8), smallVms(8)];
@@ -17,7 +18,7 @@ describe('a waiting plan that holds up something more urgent', () => {
     ['a backup job', {}],
     ['its window', windowAt('12:00')],
   ] as const) {
-    it(`loses its approval to the relief of a node that runs out of memory while it waits for ${wait}`, async () => {
+    it(`loses its approval to the relief of a node that runs out of memory while it waits for ${wait}${searchUnless(wait === 'a backup job')}`, async () => {
       const { control, pass, plan, approve, backUp, events } = await start(GROWING, spec);
       backUp('pve1', 240);
       approve();
@@ -97,7 +98,7 @@ describe('a waiting plan that cannot run', () => {
     expect(moved()).to.deep.equal([100]);
   });
 
-  it('keeps its approval during a backup of its guest that takes 75 minutes', async () => {
+  it('keeps its approval during a backup of its guest that takes 75 minutes @search', async () => {
     const { control, pass, approve, backUp, moved } = await start(UNEVEN_MEMORY, windowAt('1:30'));
     const approved = approve();
     backUp('pve1', 75, '100');
@@ -130,7 +131,7 @@ describe('a waiting plan that may no longer help', () => {
   const start = waitingSites();
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`loses its approval with ${strategy} once its source has become the emptiest node`, async () => {
+    it(`loses its approval with ${strategy} once its source has become the emptiest node${searchUnless(strategy === 'Cslb')}`, async () => {
       const sizes = [smallVms(12), [...smallVms(7), [24, 2, 0.2]], smallVms(5)] as const;
       const { control, pass, plan, approve, moved, events } = await start(sizes, {
         strategy,

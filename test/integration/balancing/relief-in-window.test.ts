@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { GIB } from '../../../src/lib/bytes.ts';
 import { MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { smallVms, waitingSites, windowAt } from '../../support/closed-loop/waiting-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** pve1 has needed 110% of its CPUs for hours. */
 const OVERLOADED = [smallVms(8, 2.2), smallVms(8), smallVms(8)];
@@ -15,7 +16,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
 
   for (const strategy of ['Cslb', 'Optimize']) {
     for (const mode of ['Approve', 'Automatic']) {
-      it(`runs once in that window with ${strategy} in the mode ${mode}, also after a restart`, async () => {
+      it(`runs once in that window with ${strategy} in the mode ${mode}, also after a restart${searchUnless((strategy === 'Cslb') === (mode === 'Automatic'))}`, async () => {
         const site = await start(OVERLOADED, { strategy, mode, ...windowAt('0:40') });
         const { world, pass, plan, setCpu, moved, ready } = site;
         const planned = plan()?.migrations.map(({ vmid }) => vmid) ?? [];
@@ -43,7 +44,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
   }
 
   for (const historyLimit of [0, 20]) {
-    it(`counts in an Event what a restart in mid-run drops, with a historyLimit of ${historyLimit}`, async () => {
+    it(`counts in an Event what a restart in mid-run drops, with a historyLimit of ${historyLimit}${searchUnless(historyLimit === 0)}`, async () => {
       const sizes = [smallVms(13, 1.4), smallVms(3), smallVms(3)];
       const { world, pass, plan, moved, events } = await start(sizes, { ...AUTOMATIC, historyLimit });
       const id = plan()?.id;
@@ -75,7 +76,7 @@ describe('a relief of CPU whose load ends before the window opens', () => {
     [50, false],
     [70, true],
   ] as const) {
-    it(`${isKept ? 'runs' : 'moves nothing'} after an overload of ${minutes} minutes in the mode Automatic`, async () => {
+    it(`${isKept ? 'runs' : 'moves nothing'} after an overload of ${minutes} minutes in the mode Automatic${searchUnless(minutes >= 50)}`, async () => {
       const { pass, setCpu, moved, ready } = await start(QUIET, { ...AUTOMATIC, ...windowAt('1:35') });
       setCpu(1, 2.2);
       await pass(20);

@@ -8,6 +8,7 @@ import {
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** Returns three full nodes with nearly idle VMs. VM 100 has as many CPUs as its node. */
 function quietCluster(cpus: number, hostCpus = 0.1) {
@@ -28,7 +29,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
     const start = balancedClusters();
 
     for (const cpus of [4, 8]) {
-      it(`moves no guest for a job that takes all ${cpus} CPUs, and names the job's VM`, async () => {
+      it(`moves no guest for a job that takes all ${cpus} CPUs, and names the job's VM${searchUnless((strategy === 'Cslb') === (cpus === 8))}`, async () => {
         const world = await start(quietCluster(cpus), { strategy });
         await world.pass(9 * MINUTE_MS);
         world.proxmox.control.setDemand(100, { cpu: cpus });

@@ -6,6 +6,7 @@ import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site
 import { trueNodes } from '../../support/closed-loop/true-loads.ts';
 import { warningsOf } from '../../support/closed-loop/zfs-lab.ts';
 import { nodes, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** Three nodes of 16 CPUs with nine nearly idle VMs each. Their load averages overstate a saturation. */
 function quietCluster(traits: Partial<GuestDocument> = {}) {
@@ -56,7 +57,7 @@ describe("a policy of Cslb whose first node's guests want 180% of its CPUs", () 
     });
   }
 
-  it('serves all guests after one window in a quiet night', async () => {
+  it('serves all guests after one window in a quiet night @search', async () => {
     const site = await start({ windows: [{ schedule: '0 2 * * *', duration: '1h' }] });
     await site.pass(70);
     setDemand(site, 1, 0.2);
@@ -69,7 +70,7 @@ describe("a policy of Cslb whose first node's guests want 180% of its CPUs", () 
     ['just before its window opens', 119.2],
     ['during its first migration', 120.1],
   ] as const) {
-    it(`runs a kept relief in full if the load ends ${when}`, async () => {
+    it(`runs a kept relief in full if the load ends ${when}${searchUnless(when === 'during its first migration')}`, async () => {
       const site = await start({ windows: [{ schedule: '0 2 * * *', duration: '1h' }] });
       await site.pass(minute - 21);
       setDemand(site, 1, 0.2);

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { balancedClusters, HOUR_MS, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const GUESTS = Array.from({ length: 40 }, (_, at) => vm(100 + at, `pve${'1111111223'[at % 10]}`, 2, ON_ZFS));
 
@@ -9,7 +10,7 @@ describe('an uneven cluster of forty VMs on local disks', () => {
   const start = balancedClusters();
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`gets at most 1,200 requests an hour from ${strategy}, which notices a moved disk within ten minutes`, async () => {
+    it(`gets at most 1,200 requests an hour from ${strategy}, which notices a moved disk within ten minutes${searchUnless(strategy === 'Cslb')}`, async () => {
       const world = await start(ordinaryCluster(GUESTS), { strategy });
       const { requestCount, control } = world.proxmox;
       await world.pass(10 * MINUTE_MS);

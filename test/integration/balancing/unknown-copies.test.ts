@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const local = (size: string, more: object = {}) => ({ storage: 'zfs', size, ...more });
 const container = (vmid: number, node: string, memory: string, more: object = {}) =>
@@ -26,7 +27,7 @@ describe('the operator, among containers with local disks of 32 GiB,', function 
 
   for (const strategy of ['Cslb', 'Optimize']) {
     for (const [title, [own, cluster]] of Object.entries(CASES)) {
-      it(`spares the container with ${title} under ${strategy}`, async () => {
+      it(`spares the container with ${title} under ${strategy}${searchUnless((strategy === 'Cslb') !== (title === 'an unused disk'))}`, async () => {
         const others = [...'111112222333'].map((node, at) => container(101 + at, node, '7900Mi'));
         const site = await openSite(
           ordinaryCluster([container(100, '1', '7800Mi', own), ...others], cluster),

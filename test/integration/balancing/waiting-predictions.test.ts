@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { gib } from '../../support/balancing/cluster-model.ts';
 import { smallVms, waitingSites } from '../../support/closed-loop/waiting-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const percent = (text: string | undefined) => Number.parseFloat(text ?? '');
 
@@ -9,7 +10,7 @@ describe('the predictions of a plan that awaits approval', () => {
   const start = waitingSites();
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`come true under ${strategy}, although a guest on the target has grown meanwhile`, async () => {
+    it(`come true under ${strategy}, although a guest on the target has grown meanwhile${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await start([smallVms(13), smallVms(8), [[20, 4, 0.2]]], { strategy });
       const target = () => site.world.status().nodes?.[2];
       const first = { ...site.plan(), ...target() };
