@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { backupSites, NAMED, vmsOn } from '../../support/closed-loop/backup-site.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** Returns a job for each node. The job of pve1 is the one that `NAMED` names. */
 function staggered(pve2: string, pve3: string) {
@@ -73,7 +74,7 @@ describe('backup jobs of single nodes', () => {
       backupJobs: staggered('23:30', pve3),
     });
 
-    it(`hold the relief of a node above relieveAbove until its job has ended, under ${strategy}`, async () => {
+    it(`hold the relief of a node above relieveAbove until its job has ended, under ${strategy}${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await sites([...vmsOn([7, 1, 1]), FILLER], night('00:00'));
       site.operate({ strategy });
       await site.pass(5);
@@ -87,7 +88,7 @@ describe('backup jobs of single nodes', () => {
       ['above relieveAbove', [...vmsOn([7, 1, 4]), FILLER]],
       ['out of memory', vmsOn([8, 1, 4])],
     ] as const) {
-      it(`send the guests of a node that is ${state} to the target whose job is still to come, under ${strategy}`, async () => {
+      it(`send the guests of a node that is ${state} to the target whose job is still to come, under ${strategy}${searchUnless((strategy === 'Cslb') === (state === 'out of memory'))}`, async () => {
         const site = await sites(guests, night('02:00'));
         site.operate({ strategy });
         await site.pass(10);
@@ -96,7 +97,7 @@ describe('backup jobs of single nodes', () => {
       });
     }
 
-    it(`do not hold the relief of a node that is out of memory, under ${strategy}`, async () => {
+    it(`do not hold the relief of a node that is out of memory, under ${strategy}${searchUnless(strategy === 'Optimize')}`, async () => {
       const site = await sites(vmsOn([8, 1, 1]), night('00:00'));
       site.operate({ strategy });
       await site.pass(5);

@@ -5,6 +5,7 @@ import { DAY_MS } from '../../../src/lib/duration.ts';
 import { backupSites, localDisk, NAMED, NIGHTLY } from '../../support/closed-loop/backup-site.ts';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = { action: 'Reboot', onlyIf: 'Always', nodes: ['pve1'], guestsThatCannotMove: 'Shutdown' };
 const BOUND = container(100, 'pve1', 4, localDisk(16));
@@ -13,7 +14,7 @@ describe('the reboot of a node on which a guest stays', () => {
   const sites = backupSites();
 
   for (const status of ['running', 'stopped'] as const) {
-    it(`waits for the backup job of a ${status} guest, and completes after it`, async () => {
+    it(`waits for the backup job of a ${status} guest, and completes after it${searchUnless(status === 'stopped')}`, async () => {
       const site = await sites([{ ...BOUND, status }], { minutesBefore: 1, savingMinutes: 1 });
       site.maintain(REBOOT);
       await site.pass(1);
@@ -50,7 +51,7 @@ describe('the reboot of a node on which a guest stays', () => {
   });
 
   for (const restarts of [false, true]) {
-    it(`does not keep a running VM from its node's job for the sake of a stopped guest${restarts ? ', across a restart' : ''}`, async () => {
+    it(`does not keep a running VM from its node's job for the sake of a stopped guest${restarts ? ', across a restart' : ''}${searchUnless(restarts)}`, async () => {
       const site = await sites([{ ...BOUND, status: 'stopped' }, vm(101, 'pve1', 1)], {
         backupJobs: [{ ...NIGHTLY, node: 'pve1' }],
         minutesBefore: 17,

@@ -6,6 +6,7 @@ import { formatTime } from '../../../src/lib/timestamp.ts';
 import { backupSites, localDisk, NAMED, vmsOn } from '../../support/closed-loop/backup-site.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const HUNG = 'its backup has run for more than a day';
 const REBOOT = {
@@ -97,7 +98,7 @@ describe('the return after a reboot', () => {
   });
 
   for (const task of ['backup of one guest', 'job of several guests']) {
-    it(`gives up on a ${task} once it has run for a day, and releases the cluster`, async () => {
+    it(`gives up on a ${task} once it has run for a day, and releases the cluster${searchUnless(task === 'job of several guests')}`, async () => {
       const site = await sites([vm(100, 'pve1', 2), ...vmsOn([0, 1, 3])], {
         minutesBefore: 0,
         backupJobs: [],

@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { backupSites, localDisk, NAMED, NIGHTLY } from '../../support/closed-loop/backup-site.ts';
 import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 function lostWindowWarning(nodes: string): string {
   return `OutsideWindow: The window ran out while ${nodes} waited for a backup job. If every window meets that job, move the window or the job.`;
@@ -76,7 +77,7 @@ describe('a reboot whose window opens five minutes before a backup job', () => {
     [', across a restart during the job', 10],
     [', across a restart after the warning', 25],
   ] as const) {
-    it(`warns once that a long job has taken the window${situation}`, async () => {
+    it(`warns once that a long job has taken the window${situation}${searchUnless(restartMinute !== undefined)}`, async () => {
       const site = await start(90);
       await site.pass(restartMinute ?? 0);
       if (restartMinute) site.restart();

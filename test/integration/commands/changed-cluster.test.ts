@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { guestsOn, openScheduledSite } from '../../support/commands/scheduled-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { fingerprintOf, renamed } from '../../support/released/resumed-cluster.ts';
 
 const MINUTE_MS = 60_000;
@@ -77,7 +78,7 @@ describe("cslb, after a change of the cluster's CA,", () => {
   }
 
   for (const steps of [['renewal'], ['renewal', 'upgrade'], ['upgrade', 'run', 'renewal']] as const) {
-    it(`keeps a stop at harm and the history through these steps: ${steps.join(', ')}`, async () => {
+    it(`keeps a stop at harm and the history through these steps: ${steps.join(', ')}${searchUnless(steps.length > 1)}`, async () => {
       const site = await stoppedAtHarm();
       const { history } = readState().status;
       if (steps.length > 1) site.storeFingerprint();

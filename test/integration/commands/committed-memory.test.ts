@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const POLICY = `{apiVersion: pve-cslb.io/v1alpha1, kind: BalancePolicy, metadata: {name: lab},
   spec: {clusterRef: {name: lab}}}`;
@@ -79,7 +80,7 @@ describe('the commands, beside a stopped guest', () => {
     ['23Gi', '23Gi', true],
     ['a peak of 23Gi for five minutes', { steps }, true],
   ] as const) {
-    it(`keep the room that a container has used, if it has run for over a day with ${use}`, async () => {
+    it(`keep the room that a container has used, if it has run for over a day with ${use}${searchUnless(use !== '23Gi')}`, async () => {
       const lab = await startLab('9.2', {
         type: 'lxc',
         config: {},

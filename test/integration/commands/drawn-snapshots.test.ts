@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { drawQuirkyCluster } from '../../support/simulator/quirky-clusters.ts';
 
 const manifest = (kind: string, spec: string) =>
@@ -44,7 +45,7 @@ describe('a plain snapshot', () => {
   }
 
   for (let seed = 1; seed <= 40; seed += 1) {
-    it(`of drawn cluster ${seed} has no secret, and gives the live plan, check and previews${seed > 2 ? ' @search' : ''}`, async () => {
+    it(`of drawn cluster ${seed} has no secret, and gives the live plan, check and previews${searchUnless(seed === 2)}`, async () => {
       const { scenario, disturb } = drawQuirkyCluster(seed);
       const { simulator, env, advance } = await labs.start(scenario);
       disturb(simulator.control);

@@ -8,6 +8,7 @@ import { expect } from 'chai';
 import { loadKubeConfig } from '../../../src/kubernetes/kubeconfig/load-kubeconfig.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const MIB = 2 ** 20;
 const POLICY = {
@@ -154,16 +155,16 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
       for (const padding of ['\r', '\r\n', '\r\r\n', '\n']) {
         const padded = (text: string, bytes: number) =>
           encode(text + padding.repeat(bytes / (encode(padding + padding).length - encode(padding).length)));
-        const tier = padding === '\r' ? '' : ' @search';
-        const what = `${encoding} that is filled with ${JSON.stringify(padding)}${tier}`;
+        const isLoneReturn = padding === '\r';
+        const what = `${encoding} that is filled with ${JSON.stringify(padding)}`;
 
-        it(`let \`cslb plan\` read a snapshot of 40 MB in ${what}`, async () => {
+        it(`let \`cslb plan\` read a snapshot of 40 MB in ${what}${searchUnless(isLoneReturn && encoding === 'UTF-16')}`, async () => {
           const input = padded(readFileSync(SNAPSHOT, 'utf8'), 40e6);
           const { status, stderr } = await inSmallHeap(['plan', '--snapshot', '-'], input);
           expect(status, stderr.slice(0, 500)).to.equal(0);
         });
 
-        it(`let \`cslb validate\` refuse a policy of 8 MB in ${what}`, async () => {
+        it(`let \`cslb validate\` refuse a policy of 8 MB in ${what}${searchUnless(isLoneReturn && encoding === 'UTF-8')}`, async () => {
           const { status, stderr } = await inSmallHeap(['validate', '-'], padded(VALID, 8.3e6));
           expect([status, stderr.slice(0, 500).includes('tokens')], stderr.slice(0, 500)).to.deep.equal([
             2,

@@ -13,6 +13,7 @@ import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 /** Returns the first group of what a guide says. */
 function quote(guide: string, pattern: RegExp): string {
@@ -104,7 +105,7 @@ describe('a reader who follows a guide', () => {
   });
 
   for (const isAdvised of [false, true])
-    it(`${isAdvised ? 'loses no' : 'loses a'} migration if the window opens ${isAdvised ? 'after' : 'with'} the nightly jobs`, async () => {
+    it(`${isAdvised ? 'loses no' : 'loses a'} migration if the window opens ${isAdvised ? 'after' : 'with'} the nightly jobs${searchUnless(isAdvised)}`, async () => {
       const minute = Number(quote('migrations', /at 1:(\d+) for jobs at 1:00/));
       const { pass, setCpu, events, moved } = await startSite([smallVms(13, 1.2), smallVms(4), smallVms(4)], {
         mode: 'Automatic',

@@ -9,6 +9,7 @@ import { recordedIo } from '../../support/commands/command-io.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { TWO_MOVES } from '../../support/commands/two-moves.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { nodeEnvironment, withNodeShells } from '../../support/proxmox-node/simulated-nodes.ts';
 import { ROOT_TOKEN, rootWithToken } from '../../support/simulator/scenarios.ts';
 
@@ -208,11 +209,12 @@ describe('the ways to name a cluster for cslb balance', function () {
   }
 
   for (const { line, setUp, advice, withTerminal, withoutTerminal } of WAYS) {
+    const needsBothInCi = withTerminal !== withoutTerminal || setUp === 'automatic';
     for (const [hasTerminal, outcome] of [
       [true, withTerminal],
       [false, withoutTerminal],
     ] as const) {
-      it(`\`${line}\` ${outcome} ${hasTerminal ? 'with' : 'without'} a terminal (set-up: ${setUp})`, async () => {
+      it(`\`${line}\` ${outcome} ${hasTerminal ? 'with' : 'without'} a terminal (set-up: ${setUp})${searchUnless(hasTerminal || needsBothInCi)}`, async () => {
         await prepare(setUp);
         const isOnNode = line.includes('backend local');
         const node = isOnNode ? await nodeEnvironment(lab.simulator, labs.folder, 'pve2') : undefined;

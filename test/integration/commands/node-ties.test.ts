@@ -5,6 +5,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { labScenario, OPERATOR_TOKEN, userWithToken } from '../../support/simulator/scenarios.ts';
 
@@ -310,7 +311,7 @@ describe('a migration that would harm its guest', () => {
     [32, 8, 4, 13],
     [2, 8, 2, 26],
   ] as const) {
-    it(`is one that fills a Proxmox VE 8 node above 92 % with VMs of ${cpus} vCPUs that hold ${held} of ${size} GiB`, async () => {
+    it(`is one that fills a Proxmox VE 8 node above 92 % with VMs of ${cpus} vCPUs that hold ${held} of ${size} GiB${searchUnless(held === 4)}`, async () => {
       const vm = { cpus, memory: `${size}Gi`, demand: { cpu: 0.1, memory: `${held}Gi` } };
       expect(await drainOn8(fitting + 1, vm)).to.be.at.most(fitting);
       expect(await drainOn8(fitting - 1, vm)).to.equal(fitting - 1);

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { guestsOn, LOCAL_CONTAINER, openScheduledSite } from '../../support/commands/scheduled-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 describe('cslb balance inside a guest of its cluster', () => {
   const labs = liveLabs();
@@ -22,7 +23,7 @@ describe('cslb balance inside a guest of its cluster', () => {
   }
 
   for (const strategy of ['Cslb', 'Optimize'])
-    it(`moves other guests than its own container with ${strategy}, as cslb plan has shown with the reason`, async () => {
+    it(`moves other guests than its own container with ${strategy}, as cslb plan has shown with the reason${searchUnless(strategy === 'Cslb')}`, async () => {
       const site = await open('lxc', strategy);
       expect((await site.run('plan')).stdout).to.match(
         /tools \(100\): excluded by this command, which runs in/,

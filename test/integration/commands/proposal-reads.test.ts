@@ -17,6 +17,7 @@ import {
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { startSocketlessCluster } from '../../support/soak/sites/socketless-cluster.ts';
 import { commandClock } from '../../support/virtual-time/command-clock.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
@@ -91,7 +92,7 @@ describe('the previews of one proposal', function () {
       mixedLab(12, { cluster: { name: 'lab', version: '8.4' }, ceph: {} }),
     ],
   ] as const) {
-    it(`take at most twice the requests and rounds of cslb check, with ${title}`, async () => {
+    it(`take at most twice the requests and rounds of cslb check, with ${title}${searchUnless(title !== '6 guests')}`, async () => {
       const { cslb } = await openLab(lab);
       const check = await cslb('check');
       const reboot = await cslb('reboot --dry-run');

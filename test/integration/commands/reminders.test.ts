@@ -10,6 +10,7 @@ import {
   openScheduledSite,
   type ScheduledSite,
 } from '../../support/commands/scheduled-site.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const FULL = [5, 5, 5, 5, 5, 5];
 const OTHERS = [...guestsOn('pve2', 200, [2]), ...guestsOn('pve3', 300, [2])];
@@ -70,8 +71,10 @@ describe("the home lab guide's crontab line", () => {
         /raise relieveAbove in the policy [^.]*\. Such settings belong in a policy: write its absolute path as `policy: FILE`/,
       ],
     };
+    /** These causes take the same path to the reminder as another cause of the table. */
+    const REPEATED_CAUSES = ['stale locks', "Terraform's tags", 'nodes that are evenly full'];
     for (const [cause, [guests, prepare, remedy]] of Object.entries(CAUSES))
-      it(`names a full node and the remedy once a day, with exit code 0, for ${cause}`, async () => {
+      it(`names a full node and the remedy once a day, with exit code 0, for ${cause}${searchUnless(!REPEATED_CAUSES.includes(cause))}`, async () => {
         const site = await open(guests);
         prepare(site);
         const mails = await site.mailsDuring(60, 6);

@@ -5,6 +5,7 @@ import { evenScenario } from '../../../bench/live/large-scenario.ts';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 
 describe('the preview of cslb reboot over a slow link', () => {
@@ -34,7 +35,7 @@ describe('the preview of cslb reboot over a slow link', () => {
   }
 
   for (const nodes of [10, 32]) {
-    it(`succeeds for 500 guests on ${nodes} nodes at 50 ms an answer, with three requests at once`, async () => {
+    it(`succeeds for 500 guests on ${nodes} nodes at 50 ms an answer, with three requests at once${searchUnless(nodes === 32)}`, async () => {
       const { simulator, preview } = await open(nodes, 50);
       const { code, text } = await preview();
       expect(code, text).to.equal(0);
