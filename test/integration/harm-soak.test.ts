@@ -4,11 +4,11 @@ import { soakHarm } from '../support/soak/harm-soak.ts';
 
 /** A run takes a few seconds, but much longer on a busy machine. */
 const TIMEOUT_MS = 300_000;
-/** The runs that every change is tested with, and their tags. The other kinds of harm during a reboot are searches. */
+/** The kept runs, and their tags. The other kinds of harm during a reboot are searches. */
 const KEPT: Readonly<Record<Work, Partial<Record<HarmName, string>>>> = {
   Balance: { 'VMs that crash': '' },
-  Drain: { 'no harm': ' @extended', 'a VM that crashes on its source': ' @extended' },
-  Reboot: { 'no harm': ' @extended', 'VMs that crash': ' @extended' },
+  Drain: { 'no harm': ' @extended', 'a VM that crashes on its source': ' @search' },
+  Reboot: { 'VMs that crash': ' @extended' },
 };
 
 /** The short form of `npm run soak -- --harm`. */

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { ACCEPT_HARM, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
 import { badBootSites, homeRules } from '../../support/maintenance/bad-boot-site.ts';
 import { container, HA, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const REBOOT = { action: 'Reboot', nodes: ['*'], onlyIf: 'Always' };
 const VMS = [vm(901, 'pve1', 2), vm(902, 'pve2', 6), vm(903, 'pve3', 10)];
@@ -51,7 +52,7 @@ describe("a rolling reboot whose first node cannot start HA's guests", () => {
     [container, 'containers'],
     [vm, 'VMs'],
   ] as const)
-    it(`stalls if HA fails ${kind} back, and names Proxmox's error`, async () => {
+    it(`stalls if HA fails ${kind} back, and names Proxmox's error${searchUnless(kind === 'containers')}`, async () => {
       const guests = [1, 2, 3].flatMap((at) => [1, 2].map((id) => make(100 * at + id, `pve${at}`, 1, HA)));
       const site = await open([...guests, ...VMS], {
         ha: { rules: homeRules(guests) },
@@ -160,7 +161,7 @@ describe('the guests that went down with a node whose storage is late', () => {
     [8, 1],
     [90, 6],
   ] as const)
-    it(`run ${waitMinutes} minutes after a storage that is ${lateMinutes} minutes late, and none counts as harmed`, async () => {
+    it(`run ${waitMinutes} minutes after a storage that is ${lateMinutes} minutes late, and none counts as harmed${searchUnless(lateMinutes !== 8)}`, async () => {
       const site = await boot({ missingStorage: 'zfs' });
       await site.pass(lateMinutes);
       expect(site.down()).to.deep.equal([201, 202]);
@@ -197,7 +198,7 @@ describe('the guests that went down with a node whose storage is late', () => {
   });
 
   for (const action of ['accepted the harm', 'stopped the maintenance', 'deleted the maintenance'])
-    it(`stay down after the repair if a user has ${action}`, async () => {
+    it(`stay down after the repair if a user has ${action}${searchUnless(action !== 'stopped the maintenance')}`, async () => {
       const site = await boot({ failStarts: true });
       await site.until(() => site.condition('Stalled') !== undefined);
       await site.pass(0.5);
@@ -258,7 +259,7 @@ describe("what a guest's owner does during a reboot", () => {
   const open = badBootSites();
 
   for (const minutes of [0.5, 1.7, 3, 6])
-    it(`is no harm if the owner migrates a VM home ${minutes} minutes after our migration has failed`, async () => {
+    it(`is no harm if the owner migrates a VM home ${minutes} minutes after our migration has failed${searchUnless(minutes === 1.7)}`, async () => {
       const site = await open([vm(100, 'pve1', 4), vm(101, 'pve1', 4), vm(200, 'pve2', 4)]);
       site.maintain({ ...REBOOT, nodes: ['pve1'] });
       await site.untilOffline('pve1');

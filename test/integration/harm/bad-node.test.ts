@@ -4,6 +4,7 @@ import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const ONBOOT = { config: { onboot: 1 } };
 const DRAIN = { action: 'Drain', nodes: ['pve1'] };
@@ -30,7 +31,7 @@ describe('a policy that fills a node which harms its arrivals', () => {
     ['freeze', 'Frozen', 'qm reset'],
     ['hang', 'Frozen', 'qm reset'],
   ] as const) {
-    it(`stalls at the second VM with the fault '${effect}', names both, and suggests \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
+    it(`stalls at the second VM with the fault '${effect}', names both, and suggests \`${command}\`${effect === 'crash' ? '' : ' @extended'}${searchUnless(effect !== 'hang')}`, async () => {
       const world = await open();
       world.control.addHarm({ ...KILLS_ARRIVALS, effect });
       await world.untilHarmed();
@@ -53,7 +54,7 @@ describe('a policy that fills a node which harms its arrivals', () => {
   }
 
   for (const seconds of [10, 60, 300]) {
-    it(`loses two VMs although a script starts each of them after ${seconds} s @extended`, async () => {
+    it(`loses two VMs although a script starts each of them after ${seconds} s @extended${searchUnless(seconds === 10)}`, async () => {
       const world = await open();
       world.control.addHarm(KILLS_ARRIVALS);
       await withStarter(world, 50, seconds);
@@ -68,7 +69,7 @@ describe('a policy that fills a node which harms its arrivals', () => {
     ['onboot', ONBOOT],
   ] as const) {
     for (const after of ['1m', '4m']) {
-      it(`stalls if the node panics ${after} after an arrival of ${kind} VMs, and does not feed it after the harm is accepted @extended`, async () => {
+      it(`stalls if the node panics ${after} after an arrival of ${kind} VMs, and does not feed it after the harm is accepted @extended${searchUnless(kind === 'onboot' && after === '4m')}`, async () => {
         const world = await open(guestsOn(vm, [8, 8], traits));
         world.control.addHarm({ ...KILLS_ARRIVALS, effect: 'panic', after });
         await world.untilHarmed();
@@ -111,7 +112,7 @@ describe('a policy that fills a node which harms its arrivals', () => {
     ['HA', HA],
     ['onboot', ONBOOT],
   ] as const) {
-    it(`raises no alarm if an admin reboots the node in order after an arrival of ${kind} VMs @extended`, async () => {
+    it(`raises no alarm if an admin reboots the node in order after an arrival of ${kind} VMs @extended${searchUnless(kind === 'HA')}`, async () => {
       const world = await open(guestsOn(vm, [8, 8], traits), { maxMigrations: 1 });
       await world.minutes(30, () => world.watched().some(({ proven }) => proven));
       world.control.failBoot('pve3');

@@ -5,6 +5,7 @@ import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn } from '../../support/maintenance/harm-world.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RESTART = { migration: { containers: 'Restart' } };
 
@@ -16,7 +17,7 @@ describe('a policy that fills an empty node', () => {
     ['io-error', 'IoError', 'qm resume'],
     ['lock', 'Locked', 'qm unlock'],
   ] as const) {
-    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\``, async () => {
+    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\`${searchUnless(effect === 'pause')}`, async () => {
       const world = await open();
       world.control.addHarm({ effect, node: 'pve3', after: '1m' });
       await world.minutes(20);
@@ -62,7 +63,7 @@ describe('a policy that fills an empty node', () => {
   });
 
   for (const action of ['resume', 'stop'] as const) {
-    it(`continues once a user has run the action '${action}' on the harmed VM`, async () => {
+    it(`continues once a user has run the action '${action}' on the harmed VM${searchUnless(action === 'resume')}`, async () => {
       const world = await open();
       world.control.addHarm({ effect: 'pause', after: '1m', times: 1 });
       await world.untilHarmed();
@@ -77,7 +78,7 @@ describe('a policy that fills an empty node', () => {
     ['VM', vm],
     ['container', container],
   ] as const) {
-    it(`does not list a ${kind} as harmed if it stops after a user's shutdown has timed out`, async () => {
+    it(`does not list a ${kind} as harmed if it stops after a user's shutdown has timed out${searchUnless(kind === 'VM')}`, async () => {
       const slow = { shutdown: '150s', demand: { cpu: 0.15, memory: '3Gi' } };
       const world = await open(guestsOn(make, [12, 12], slow), { ...RESTART, maxMigrations: 1 });
       await world.minutes(30, () => world.watched().length > 0);
@@ -201,8 +202,15 @@ describe('a policy that fills an empty node', () => {
       ['that is deleted', vm, {}, (world: World, vmid: number) => world.control.removeGuest(vmid)],
     ] as const;
 
+    const SEARCHES: readonly (typeof CASES)[number][0][] = [
+      'that a user stops',
+      'that a user reboots',
+      'that HA manages and nobody touches',
+      'that is deleted',
+    ];
+
     for (const [title, make, more, act] of CASES) {
-      it(`${title}`, async () => {
+      it(`${title}${searchUnless(!SEARCHES.includes(title))}`, async () => {
         const guests = guestsOn(make, [8, 8], { ...more, demand: { cpu: 0.15, memory: '3Gi' } });
         const world = await open(guests, RESTART);
         await world.minutes(30, () => world.watched().length > 0);

@@ -20,6 +20,7 @@ import {
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
 
 const ONE_AT_A_TIME = { migration: { concurrency: { total: 1 } } };
@@ -125,6 +126,8 @@ describe("a change of the cluster's CA or endpoints", () => {
   }
 
   for (const [title, renew] of Object.entries(RENEWALS)) {
+    const tier = searchUnless(title === 'a renewal of the CA and then our upgrade');
+
     it(`keeps a stop at harm and the history after ${title}`, async () => {
       const world = await stoppedAtHarm();
       const records = world.records();
@@ -133,7 +136,7 @@ describe("a change of the cluster's CA or endpoints", () => {
       expectStop(world, records);
     });
 
-    it(`follows a migration in flight after ${title}`, async () => {
+    it(`follows a migration in flight after ${title}${tier}`, async () => {
       const world = await open(proxmoxDocument('lab', { migrationBandwidth: '32Mi' }));
       await world.addPolicy();
       await world.minutes(5, () => migrationsOn(world.simulator()) > 0);
@@ -144,7 +147,7 @@ describe("a change of the cluster's CA or endpoints", () => {
       expect(world.condition(POLICY, 'Ready')).to.include({ status: 'True' });
     });
 
-    it(`completes a running reboot after ${title}`, async () => {
+    it(`completes a running reboot after ${title}${tier}`, async () => {
       const world = await inReboot();
       await renew(world);
       await expectCompleteReboot(world);

@@ -10,6 +10,7 @@ import { searchUnless } from '../../support/properties/searches.ts';
 const ROLES = ['endpoint', 'source', 'target'];
 const SKEWS = ROLES.flatMap((role, position) =>
   [119, -119].map((seconds) => ({
+    role,
     title: `the ${role}'s clock is almost two minutes ${seconds > 0 ? 'ahead' : 'behind'}`,
     nodes: nodes(3, 16, '64Gi').map((node, at) => ({
       ...node,
@@ -22,7 +23,8 @@ const SKEWS = ROLES.flatMap((role, position) =>
 const REBOOT_MINUTES = 42;
 const RESTARTS = { migration: { containers: 'Restart' } };
 
-for (const { title, nodes } of SKEWS) {
+// CI runs each test only for the role whose clock matters most to that test.
+for (const { role, title, nodes } of SKEWS) {
   describe(`the operator, if ${title},`, function () {
     this.timeout(120_000);
     const sites = backupSites();
@@ -45,7 +47,7 @@ for (const { title, nodes } of SKEWS) {
       VMs: {},
       'HA containers': { type: 'lxc', ...HA },
     } as const)) {
-      it(`balances ${what} without a warning`, async () => {
+      it(`balances ${what} without a warning${searchUnless(role === 'endpoint')}`, async () => {
         const site = await open(vmsOn([3, 7, 0], traits));
         site.operate(RESTARTS);
         await site.pass(20);
@@ -54,7 +56,7 @@ for (const { title, nodes } of SKEWS) {
       });
     }
 
-    it('does not report a VM that a user shuts down right after its arrival', async () => {
+    it(`does not report a VM that a user shuts down right after its arrival${searchUnless(role === 'target')}`, async () => {
       const site = await open(vmsOn([3, 7, 0]));
       const vmid = await migrateFirst(site);
       await site.pass(0.2);
@@ -67,7 +69,7 @@ for (const { title, nodes } of SKEWS) {
       ['crash', '20s', HA, 'has crashed and was started again'],
       ['freeze', '0s', {}, 'is frozen'],
     ] as const) {
-      it(`still reports a VM that ${report}`, async () => {
+      it(`still reports a VM that ${report}${searchUnless(role === 'target')}`, async () => {
         const site = await open(vmsOn([3, 7, 0], traits));
         site.proxmox.control.addHarm({ effect, after, when: 'arrival', times: 1 });
         await migrateFirst(site);
@@ -76,7 +78,7 @@ for (const { title, nodes } of SKEWS) {
       });
     }
 
-    it('does not report a crash when a user repairs a harmed guest', async () => {
+    it(`does not report a crash when a user repairs a harmed guest${searchUnless(role === 'target')}`, async () => {
       const site = await open([vm(200, 'pve2', 4)]);
       site.proxmox.control.addHarm({ effect: 'crash', after: '20s', when: 'arrival', times: 1 });
       site.maintain({ action: 'Drain', nodes: ['pve2'] });
@@ -88,7 +90,7 @@ for (const { title, nodes } of SKEWS) {
       expect(site.condition('Stalled')?.status).not.to.equal('True');
     });
 
-    it(`reboots every node, and brings its guests back without delay${searchUnless(title === SKEWS[0]?.title || title === SKEWS.at(-1)?.title)}`, async () => {
+    it(`reboots every node, and brings its guests back without delay${searchUnless(title === SKEWS.at(-1)?.title)}`, async () => {
       const guests = [1, 2, 3].flatMap((at) => [
         vm(100 * at, `pve${at}`, 4, HA),
         container(100 * at + 1, `pve${at}`, 2),
@@ -109,7 +111,7 @@ for (const { title, nodes } of SKEWS) {
     });
 
     for (const minutes of [-3, -2, 2]) {
-      it(`saves every guest if balancing begins ${minutes} minutes from the time of a backup job`, async () => {
+      it(`saves every guest if balancing begins ${minutes} minutes from the time of a backup job${searchUnless(role === 'source')}`, async () => {
         const night = { nodes, minutesBefore: 10, savingMinutes: 0.5, migrationBandwidth: '200Mi' };
         const guests = vmsOn([3, 7, 0]);
         const site = await sites(guests, night);

@@ -7,6 +7,7 @@ import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { clusterGauges } from '../../../src/operator/metrics/status-gauges.ts';
 import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
 import { container, HA, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RESTART = { migration: { containers: 'Restart' } };
 const DAY_MINUTES = 24 * 60;
@@ -45,13 +46,13 @@ describe('a policy whose container does not start on its target', () => {
     ['the operator', {}],
     ['HA', HA],
   ] as const)
-    it(`relieves another node once ${mover} has moved the container, and sends that target no guest`, async () => {
+    it(`relieves another node once ${mover} has moved the container, and sends that target no guest${searchUnless(mover === 'the operator')}`, async () => {
       const site = await failOnce(traits);
       await site.pass(15);
       await expectReliefWithoutTarget(site);
     });
 
-  it("relieves another node once the container's owner has moved and started it", async () => {
+  it("relieves another node once the container's owner has moved and started it @search", async () => {
     const site = await failOnce();
     site.edit({ suspend: true });
     await site.pass(2);
@@ -107,7 +108,7 @@ describe('a policy whose container does not start on its target', () => {
     ['the target has rebooted', (site: Site) => site.control.reboot('pve2')],
     ['a day has passed', (site: Site) => site.passWithoutOperator(DAY_MINUTES)],
   ] as const)
-    it(`stalls a drain of the container's node only until ${event}`, async () => {
+    it(`stalls a drain of the container's node only until ${event}${searchUnless(event === 'the target has rebooted')}`, async () => {
       const site = await failOnce();
       await site.pass(15);
       site.control.allowStarts('pve2');
@@ -170,7 +171,7 @@ describe('a maintenance whose container has gone back to the node that it drains
     ['drain', { action: 'Drain', nodes: ['pve1'] }],
     ['rolling reboot', { action: 'Reboot', nodes: ['*'], onlyIf: 'Always' }],
   ] as const)
-    it(`stalls a ${kind} until the harm is accepted, despite a reboot of the container and two days`, async () => {
+    it(`stalls a ${kind} until the harm is accepted, despite a reboot of the container and two days${searchUnless(kind === 'drain')}`, async () => {
       const site = await stall(spec);
       const state = () => [site.condition('Stalled')?.reason, site.migrations.length, site.rebooted()];
       site.control.actAsUser(101, 'reboot');
@@ -246,7 +247,7 @@ describe("a guest that does not start in its node's first five minutes", () => {
   }
 
   for (const type of ['qmrestore', 'qmrollback', 'vzrestore', 'vzrollback'])
-    it(`stays stopped after its owner's task ${type}`, async () => {
+    it(`stays stopped after its owner's task ${type}${searchUnless(type === 'qmrestore' || type === 'vzrollback')}`, async () => {
       const site = await failAfterBoot(type.startsWith('qm') ? vm : container);
       site.control.runTask({ node: 'pve1', type, id: '101', user: 'root@pam', durationMs: 20_000 });
       await site.pass(15);

@@ -10,6 +10,7 @@ import {
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const COPIES = { migration: { containers: 'Restart', localDisks: true } };
 
@@ -50,6 +51,7 @@ describe('when the target of a running migration', () => {
   }
 
   const DRAIN = { ...COPIES, strategy: 'Optimize', placement: { drainNodes: ['pve1'] } };
+  const SAMPLE = ['a VM with Cslb', 'an HA container', 'a stopped VM'];
   for (const [subject, traits, spec] of [
     ['a VM with Cslb', {}, {}],
     ['a VM with Optimize', {}, { strategy: 'Optimize' }],
@@ -58,7 +60,7 @@ describe('when the target of a running migration', () => {
     ['an HA container', { type: 'lxc', ha: {}, ...ON_ZFS }, COPIES],
     ['a stopped VM', { status: 'stopped', ...ON_ZFS }, DRAIN],
   ] as const)
-    it(`resets under ${subject}, the policy stalls until a user accepts, and then avoids that node`, async () => {
+    it(`resets under ${subject}, the policy stalls until a user accepts, and then avoids that node${searchUnless(SAMPLE.includes(subject))}`, async () => {
       const { world, control, target } = await midMigration(traits, spec);
       control.panic(target);
       await expectStall(world, target);

@@ -12,6 +12,7 @@ import {
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const RESTART = { migration: { containers: 'Restart', localDisks: true } };
 const DRAIN = { action: 'Drain', nodes: ['pve1'] };
@@ -26,7 +27,7 @@ describe('a rolling reboot into a kernel that harms guests', () => {
   const open = harmWorlds();
 
   for (const effect of ['crash', 'freeze'] as const) {
-    it(`stalls at the ${effect} of the first VM, reboots no second node, and names the old and the new kernel`, async () => {
+    it(`stalls at the ${effect} of the first VM, reboots no second node, and names the old and the new kernel${searchUnless(effect === 'crash')}`, async () => {
       const world = await open(outdatedCluster(guestsOn(vm, [4, 4, 4])));
       world.control.addHarm({ effect, fromNextBoot: true, after: '1m' });
       await expectNeverComplete(world, 30);

@@ -3,13 +3,14 @@
 import { expect } from 'chai';
 import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 describe('a rolling reboot in which a script starts a VM that runs again', () => {
   const open = badBootSites();
   const withDevice = vm(101, 'pve1', 4, { config: { hostpci0: '0000:01:00.0', onboot: 1 } });
 
   for (const lock of [undefined, 'snapshot'])
-    it(`completes without a warning of harm${lock ? ', also if a lock refuses that start' : ''}`, async () => {
+    it(`completes without a warning of harm${lock ? ', also if a lock refuses that start' : ''}${searchUnless(lock !== undefined)}`, async () => {
       const site = await open([withDevice, vm(201, 'pve2', 8), vm(301, 'pve3', 10)]);
       site.maintain({ action: 'Reboot', nodes: ['*'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' });
       await site.untilOffline('pve1');

@@ -5,6 +5,7 @@ import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve1'], migration: { containers: 'Restart' } };
 
@@ -29,7 +30,7 @@ describe('a guest that a user moves to another cluster during its watch', () => 
 
   for (const [kind, make] of Object.entries({ 'a VM': vm, 'a container': container }))
     for (const isUnlocked of [false, true])
-      it(`is not harmed, if it is ${kind} whose original ${isUnlocked ? 'a tool unlocks' : 'stays locked'}`, async () => {
+      it(`is not harmed, if it is ${kind} whose original ${isUnlocked ? 'a tool unlocks' : 'stays locked'}${searchUnless(isUnlocked === (make === container))}`, async () => {
         const world = await openDrain(outdatedCluster(guestsOn(make, [1])), DRAIN);
         await world.finish(10);
         await moveToAnotherCluster(world, 100);

@@ -3,6 +3,7 @@ import { blocksOf } from '../../support/documentation/documented-blocks.ts';
 import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn, type HarmWorld } from '../../support/maintenance/harm-world.ts';
 import { container, HA, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const CONTAINERS = { migration: { containers: 'Restart', localDisks: true } };
 const FILLED = { demand: { cpu: 0.15, memory: '3Gi' } };
@@ -63,7 +64,7 @@ describe('a policy whose migrated guest may have stopped itself', () => {
     ['a VM that takes three minutes to reboot itself', vm, { boot: '3m' }, 'self-reboot'],
     ['an HA container that powers off and is started by HA', container, HA, 'power-off'],
   ] as const) {
-    it(`names ${title}, stalls nothing, and ends its entry @extended`, async () => {
+    it(`names ${title}, stalls nothing, and ends its entry @extended${searchUnless(make === vm)}`, async () => {
       const world = await open(guestsOn(make, [10, 8], { ...FILLED, ...traits }), CONTAINERS);
       world.control.addHarm({ effect, when: 'arrival', after: '3m', times: 1 });
       await expectNoStall(world, 30, () => world.possiblyHarmed().length > 0);
@@ -90,7 +91,7 @@ describe('a policy whose migrated guest may have stopped itself', () => {
   });
 
   for (const action of ['start', 'destroy', 'template', 'stop'] as const) {
-    it(`ends the entry of a VM that has powered off after a user's action '${action}' @extended`, async () => {
+    it(`ends the entry of a VM that has powered off after a user's action '${action}' @extended${searchUnless(action !== 'destroy')}`, async () => {
       const world = await open(guestsOn(vm, [12, 12]), { maxMigrations: 1, maxMigrationsPerDay: 1 });
       world.control.addHarm({ effect: 'power-off', when: 'arrival', after: '1m' });
       await world.minutes(30, () => world.possiblyHarmed().length > 0);

@@ -4,6 +4,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const SHUT_DOWN = { guestsThatCannotMove: 'Shutdown' };
 
@@ -19,7 +20,7 @@ describe('a rolling reboot of nodes whose VMs go down with them', () => {
     ['Windows starts the balloon service after five minutes', { balloonDriver: 'windows', boot: '5m' }],
     ['the VMs have no balloon driver', { balloonDriver: 'none' }],
   ] as const) {
-    it(`completes without an alarm if ${title}`, async () => {
+    it(`completes without an alarm if ${title}${searchUnless(traits.balloonDriver === 'windows')}`, async () => {
       const world = await open(localVms(traits), SHUT_DOWN);
       await world.settle(90);
       expect(world.stalled()?.message).to.equal(undefined);
@@ -32,7 +33,7 @@ describe('a rolling reboot of nodes whose VMs go down with them', () => {
     ['hang', '0s'],
     ['freeze', '1m'],
   ] as const) {
-    it(`reboots no second node if a VM that reported before suffers a ${effect} ${after} after its start`, async () => {
+    it(`reboots no second node if a VM that reported before suffers a ${effect} ${after} after its start${searchUnless(after === '5s')}`, async () => {
       const world = await open(localVms(), SHUT_DOWN);
       world.control.addHarm({ effect, when: 'start', fromNextBoot: true, after });
       await world.settle(60);

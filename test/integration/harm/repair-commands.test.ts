@@ -7,6 +7,7 @@ import { pasteIntoShell } from '../../support/advice/node-shell.ts';
 import { type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];
 const VMID = 100;
@@ -105,10 +106,11 @@ async function followAdvice(world: HarmWorld, { line = 0 }: Fault): Promise<void
 describe('the printed repair command', () => {
   const open = harmWorlds();
 
+  // CI tries each fault on its last kind of guest, which is one of HA's if the fault can strike those.
   for (const [state, faults] of Object.entries(FAULTS))
     for (const fault of faults)
       for (const kind of fault.guests)
-        it(`brings up ${kind} that ${fault.title}, and the drain completes`, async () => {
+        it(`brings up ${kind} that ${fault.title}, and the drain completes${searchUnless(kind === fault.guests.at(-1))}`, async () => {
           const world = await open(outdatedCluster([GUESTS[kind]]), DRAIN);
           await harmAfterMigration(world, fault, state);
           await followAdvice(world, fault);

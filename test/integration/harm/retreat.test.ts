@@ -13,6 +13,7 @@ import {
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
+import { sampled, searchUnless } from '../../support/properties/searches.ts';
 
 const RESTART = { migration: { containers: 'Restart', localDisks: true } };
 const REBOOT = { action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always', ...RESTART };
@@ -45,7 +46,7 @@ describe('a container that does not start at home after a reboot', () => {
     ],
     'it has a local disk': [container(101, 'pve1', 2, ON_ZFS)],
   }))
-    it(`runs on its last node within two minutes if ${lab}, and returns after a repair and a retry`, async () => {
+    it(`runs on its last node within two minutes if ${lab}, and returns after a repair and a retry${searchUnless(lab === 'it has a tie, and a VM returns too')}`, async () => {
       const site = await open([...guests, ...OTHERS]);
       site.control.addBootFault({ node: 'pve1', failContainerStarts: true });
       site.maintain(REBOOT);
@@ -75,7 +76,7 @@ describe('a container that does not start at home after a reboot', () => {
       expect(site.down()).to.deep.equal([]);
     });
 
-  it('is not sent home again by an acceptance alone', async () => {
+  it('is not sent home again by an acceptance alone @search', async () => {
     const site = await failAtHome();
     await site.pass(5);
     site.accept();
@@ -238,8 +239,9 @@ describe('a container that does not start at home after a reboot', () => {
     expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve2', []]);
   });
 
-  it('is migrated back once, whenever the operator is killed', async () => {
-    for (let seconds = 0; seconds <= 50; seconds += 5) {
+  it('is migrated back once, whenever the operator is killed @sampled', async () => {
+    const delays = Array.from({ length: 11 }, (_, step) => 5 * step);
+    for (const seconds of sampled(delays, (delay) => delay % 15 === 5)) {
       const site = await failAtHome();
       await site.pass(seconds / 60);
       site.restart();
@@ -326,7 +328,7 @@ describe('a container that does not start on the target of a policy', () => {
   const CROWD = [1, 2, 3, 4, 5, 6].map((id) => container(100 + id, 'pve1', 8, busy));
 
   for (const historyLimit of [20, 0])
-    it(`runs on its source again with a historyLimit of ${historyLimit}, and the node gets no further guest`, async () => {
+    it(`runs on its source again with a historyLimit of ${historyLimit}, and the node gets no further guest${searchUnless(historyLimit === 0)}`, async () => {
       const site = await open(CROWD);
       for (const node of ['pve2', 'pve3']) site.control.failStarts(node);
       site.operate({ historyLimit, ...RESTART });

@@ -5,6 +5,7 @@ import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { failReads, MINUTE_MS, outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 function policyIn({ api }: HarmWorld): StoredPolicy {
   return api.read<StoredPolicy>('BalancePolicy', 'lab/lab') ?? expect.fail('There is no policy.');
@@ -38,7 +39,7 @@ describe('an operator that a harmed guest has stalled', () => {
   const memoryOfPve1 = (world: HarmWorld) => Number.parseFloat(world.policy().nodes?.[0]?.memory ?? '');
 
   for (const strategy of ['Optimize', 'Cslb'])
-    it(`keeps the loads of a policy with ${strategy} current, shows no planned migration, and says each fact once @extended`, async () => {
+    it(`keeps the loads of a policy with ${strategy} current, shows no planned migration, and says each fact once @extended${searchUnless(strategy === 'Cslb')}`, async () => {
       const world = await openStalledPolicy({ strategy });
       const { nodes = [], conditions } = world.policy();
       const migrationCount = world.migrations().length;
@@ -101,7 +102,7 @@ describe('an operator that a harmed guest has stalled', () => {
     ['a policy and a drain', { action: 'Drain', nodes: ['pve1'] }],
     ['a policy and a rolling reboot', {}],
   ] as const) {
-    it(`needs at most twice the requests of an idle operator, with ${work} @extended`, async () => {
+    it(`needs at most twice the requests of an idle operator, with ${work} @extended${searchUnless(maintenance !== undefined)}`, async () => {
       const world = await openWorld(outdatedCluster(guestsOn(vm, [4, 4, 4])), { suspend: true });
       if (!maintenance) world.removeMaintenance();
       world.balance();

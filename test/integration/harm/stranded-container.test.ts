@@ -14,6 +14,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
@@ -61,7 +62,7 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
     ['an acceptance', (site: Site) => site.accept()],
   ] as const) {
     for (const order of event === 'an acceptance' ? ['after'] : ['before', 'after'])
-      it(`uses pve2 again on the first day, after ${event} ${order} the container is moved back`, async () => {
+      it(`uses pve2 again on the first day, after ${event} ${order} the container is moved back${searchUnless(event === 'an acceptance' || (event === 'a retry' && order === 'before'))}`, async () => {
         const site = await strand();
         if (order === 'after') await site.moveBack();
         site.control.allowStarts('pve2');
@@ -71,7 +72,7 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
         await site.until(() => site.arrivals() > 1);
       });
 
-    it(`sends pve2 no further container after a day, until ${event}`, async () => {
+    it(`sends pve2 no further container after a day, until ${event}${searchUnless(event === 'its reboot')}`, async () => {
       const site = await strand();
       expect(site.ready()).to.contain(`\`pct migrate ${site.vmid} pve1\``).and.contain(CLOSURE);
       await site.moveBack();
@@ -273,7 +274,7 @@ describe('cslb balance with a token that cannot bring back a container that pve2
   });
 
   for (const way of ['--retry-nodes', '--accept-harm']) {
-    it(`sends pve2 no further container for days, until a run with ${way}`, async () => {
+    it(`sends pve2 no further container for days, until a run with ${way}${searchUnless(way === '--retry-nodes')}`, async () => {
       const site = await strand();
       await site.moveBack();
       for (const days of [0, 3]) {
@@ -289,7 +290,7 @@ describe('cslb balance with a token that cannot bring back a container that pve2
     });
 
     for (const order of way === '--accept-harm' ? ['after'] : ['before', 'after'])
-      it(`uses pve2 again on the first day, after a run with ${way} ${order} the container is moved back`, async () => {
+      it(`uses pve2 again on the first day, after a run with ${way} ${order} the container is moved back${searchUnless(way === '--accept-harm' || order === 'before')}`, async () => {
         const site = await strand();
         if (order === 'after') await site.moveBack();
         await site.repairAndRunWith(way);

@@ -4,6 +4,7 @@ import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn, type HarmWorld } from '../../support/maintenance/harm-world.ts';
 import { failReads } from '../../support/maintenance/host-world.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const ONBOOT = { config: { onboot: 1 } };
 const FILLED = { demand: { cpu: 0.15, memory: '3Gi' } };
@@ -27,7 +28,7 @@ describe('a policy whose target fails before the end of a migration is recorded'
     ['an HA VM', vm, HA, '15s'],
     ['an HA container', container, HA, '15s'],
   ] as const) {
-    it(`stalls, and sends no second guest, if the node panics ${after} after ${kind} has arrived`, async () => {
+    it(`stalls, and sends no second guest, if the node panics ${after} after ${kind} has arrived${searchUnless(kind !== 'an HA VM')}`, async () => {
       const world = await open(guestsOn(make, [8, 8], { ...FILLED, ...traits }), CONTAINERS);
       world.control.addHarm({ effect: 'panic', when: 'arrival', node: 'pve3', after });
       await world.minutes(15);
@@ -37,7 +38,7 @@ describe('a policy whose target fails before the end of a migration is recorded'
   }
 
   for (const isSeen of [true, false]) {
-    it(`avoids that node if HA takes a container away after a failed start, which the operator ${isSeen ? 'sees' : 'misses'}`, async () => {
+    it(`avoids that node if HA takes a container away after a failed start, which the operator ${isSeen ? 'sees' : 'misses'}${searchUnless(!isSeen)}`, async () => {
       const world = await open(guestsOn(container, [8, 8], { ...FILLED, ...HA }), CONTAINERS);
       world.control.failStarts('pve3');
       if (!isSeen) await missFirstArrival(world);
@@ -85,7 +86,7 @@ describe('a policy that first reads a migrated guest after that guest has powere
     ['a VM', {}, 'Stopped'],
     ['an HA VM', HA, 'Restarted'],
   ] as const) {
-    it(`lists ${kind} as possibly harmed, and does not stall`, async () => {
+    it(`lists ${kind} as possibly harmed, and does not stall${searchUnless(kind === 'an HA VM')}`, async () => {
       const world = await open(guestsOn(vm, [8, 8], traits));
       world.control.addHarm({ effect: 'power-off', when: 'arrival', after: '3m', times: 1 });
       await missFirstArrival(world);
