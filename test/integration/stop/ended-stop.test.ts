@@ -9,6 +9,7 @@ import {
   type StopWorld,
   stopWorlds,
 } from '../../support/maintenance/stop-world.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const OVER_A_DAY_MINUTES = 25 * 60;
 const JULY = [{ schedule: '0 1 1 7 *', duration: '5h' }];
@@ -131,7 +132,7 @@ describe('a new reboot with the name of one that was pruned during a stop', func
     ['the policy was resumed by its name', 'stop --all', ['resume lab']],
     ['it was only suspended', 'suspend --maintenance work', []],
   ] as const) {
-    it(`runs a day later, even just after a restart, if ${how}`, async () => {
+    it(`runs a day later, even just after a restart, if ${how}${searchUnless(command === 'stop --all')}`, async () => {
       const world = await pruned(command);
       for (const words of end) await world.type(words);
       await world.passMinutes(OVER_A_DAY_MINUTES);
@@ -140,7 +141,7 @@ describe('a new reboot with the name of one that was pruned during a stop', func
     });
   }
 
-  it('inherits the stop a day later if the policy is still stopped', async () => {
+  it('inherits the stop a day later if the policy is still stopped @search', async () => {
     const world = await pruned('stop --all');
     await world.passMinutes(OVER_A_DAY_MINUTES);
     expect(await runsAfterCommit(world)).to.equal(false);

@@ -10,6 +10,7 @@ import {
   stopWorlds,
   type Work,
 } from '../../support/maintenance/stop-world.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 describe('an object that a GitOps tool creates again', () => {
   const open = stopWorlds();
@@ -48,7 +49,7 @@ describe('an object that a GitOps tool creates again', () => {
   }
 
   for (const work of [REBOOT_WORK, POLICY_WORK]) {
-    it(`stays stopped as a ${work.title} through two deletions, until resume --all`, async () => {
+    it(`stays stopped as a ${work.title} through two deletions, until resume --all${searchUnless(work === REBOOT_WORK)}`, async () => {
       const world = await stopped(work);
       for (const _ of ['first', 'second']) {
         await recreate(world, work);
@@ -74,7 +75,7 @@ describe('an object that a GitOps tool creates again', () => {
       expect(await world.startsWork()).to.equal(true);
     });
 
-    it(`works at once as a ${work.title} if its stop has ended before the deletion`, async () => {
+    it(`works at once as a ${work.title} if its stop has ended before the deletion${searchUnless(work === POLICY_WORK)}`, async () => {
       const world = await stopped(work);
       await world.remove(work);
       await world.create(work, { suspend: true }, FROM_GIT);
