@@ -13,6 +13,7 @@ import { startPolicyServer } from '../support/kubernetes/policy-server.ts';
 import { DRAIN, sitesToDrain } from '../support/maintenance/drain-of-three.ts';
 import { HA, vm } from '../support/maintenance/ordinary-clusters.ts';
 import { playgroundSites } from '../support/maintenance/playground-site.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 
 describe('what the views say after things have changed', () => {
   const open = playgroundSites();
@@ -133,7 +134,7 @@ describe('what the views say after things have changed', () => {
     ['VMs', {}],
     ['HA guests', HA],
   ] as const) {
-    it(`has each of a drain's ${kind} in one place, and counts it there, even if the reports lag`, async () => {
+    it(`has each of a drain's ${kind} in one place, and counts it there, even if the reports lag${searchUnless(kind === 'HA guests')}`, async () => {
       const site = await openToDrain([200, 201, 202].map((vmid) => vm(vmid, 'pve2', 12, traits)));
       site.edit({ interval: '30s' });
       site.addMaintenance(DRAIN);

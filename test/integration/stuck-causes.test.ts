@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { HA } from '../support/maintenance/ordinary-clusters.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import { BALANCERS } from '../support/stuck/balance-site.ts';
 import { OBSTACLES, type Site, siteOf, withField, withHaRule, withPin } from '../support/stuck/stuck-site.ts';
 
@@ -221,8 +222,8 @@ describe('the message about a stuck cluster', () => {
       const run = (site: Site) => balance({ ...site, spec: { ...site.spec, strategy } }, labs.folder);
 
       for (const [index, [cause, { site, says, follow }]] of Object.entries(CASES).entries()) {
-        // The command has the operator's planner and costs less, so the strategies take turns under the operator.
-        const tier = balancer === 'the operator' && index % 2 !== turn ? ' @search' : '';
+        // In CI, the strategies take turns. The command has the operator's planner and costs less, so the operator gets four cases.
+        const tier = searchUnless(index % 2 === turn && (balancer !== 'the operator' || index < 4));
 
         it(`names ${cause}, with a remedy that works for ${balancer} with ${strategy}${tier}`, async () => {
           expect((await run(site)).message).to.match(says);

@@ -5,6 +5,7 @@ import { type AdviceWorld, NAMESPACE } from '../support/advice/advice-world.ts';
 import { readerOf } from '../support/advice/reader.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { MINUTE_MS } from '../support/maintenance/host-world.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 import { hasMigrated, readyMessageOf, runOnSite, withOperator } from '../support/stuck/balance-site.ts';
 import { OBSTACLES, type Site, siteOf } from '../support/stuck/stuck-site.ts';
 
@@ -102,7 +103,7 @@ describe('the message of a cluster in which nothing moves', () => {
     expect(await dryRun(site)).to.match(/^5 guests cannot leave pve1.* Turn off `ha-auto-rebalance`/);
   });
 
-  it('prints the command that removes a leftover lock, after which the operator migrates the guest', () =>
+  it('prints the command that removes a leftover lock, after which the operator migrates the guest @search', () =>
     evaluated(routerSite(UNEVEN, OBSTACLES.locks, { strategy: 'Optimize' }), async (world) => {
       await readerOf(readyMessageOf(world), world).runsOnNode('qm unlock');
 
@@ -114,7 +115,9 @@ describe('the message of a cluster in which nothing moves', () => {
       ['a full node', [9, 9, 9]],
       ['the busiest node', [7, 7, 7]],
     ] as const) {
-      it(`names the lock of the only guest that could relieve ${node} with ${strategy}, and not the others' devices`, async () => {
+      const runsInCi = (strategy === 'Cslb') === (node === 'a full node');
+
+      it(`names the lock of the only guest that could relieve ${node} with ${strategy}, and not the others' devices${searchUnless(runsInCi)}`, async () => {
         const guests = [[...sizes, [4, OBSTACLES.locks]], [[4, {}]], [[4, {}]]] as const;
         const site = siteOf(guests, OBSTACLES.devices, { spec: { strategy } });
 

@@ -51,7 +51,7 @@ function fullCluster(seed: number, quietGuests: (gib: number) => readonly number
 
 describe('Optimize on nodes whose memory is nearly full', () => {
   for (const seed of SEEDS) {
-    it(`exchanges a busy guest for a quiet one at once, within relieveAbove at every step (seed ${seed})`, async () => {
+    it(`exchanges a busy guest for a quiet one at once, within relieveAbove at every step (seed ${seed})${searchUnless(seed === 1)}`, async () => {
       const trace = fullCluster(seed, (gib) => [4, 7, gib - 11]);
       const result = await run(trace);
 

@@ -4,10 +4,11 @@ import { expect } from 'chai';
 import { dailyRhythm, noise } from '../../../bench/time/load-profile.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';
 import { countReturns, countRuns, hoursAbove, replay } from '../../../bench/time/replay.ts';
+import { sampled } from '../../support/properties/searches.ts';
 
 describe('a policy with Optimize while loads change', () => {
-  it('needs one run for what it finds, and hardly another one for noise of 10 %', async () => {
-    for (const seed of [1, 2]) {
+  it('needs one run for what it finds, and hardly another one for noise of 10 % @sampled', async () => {
+    for (const seed of sampled([1, 2], (each) => each === 1)) {
       const result = await replay(noise(seed), policyBalancer({ tolerance: '10%', maxMigrations: 100 }));
       expect(countRuns(result), `seed ${seed}`).to.be.within(1, 2);
     }
