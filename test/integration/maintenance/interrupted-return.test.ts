@@ -32,7 +32,7 @@ describe("the return of a reboot's last node", function () {
     return { ...site, control: site.proxmox.control, away, expectPending, expectReturn };
   }
 
-  it('goes on after a suspension of days and a restart, and is not complete before', async () => {
+  it('goes on after a suspension of days and a restart, and is not complete before @search', async () => {
     const site = await settling();
     site.change({ suspend: true });
     await site.pass(20);

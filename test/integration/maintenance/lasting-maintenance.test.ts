@@ -54,7 +54,7 @@ describe('a NodeMaintenance that reboots pve1 for a further kernel', () => {
     return world;
   }
 
-  it('reports no boot of pve3 from the time when it was complete', async () => {
+  it('reports no boot of pve3 from the time when it was complete @search', async () => {
     const world = await inSecondRound();
 
     expect([await world.finish(60), interrupted(world)]).to.deep.equal([true, undefined]);
