@@ -8,6 +8,7 @@ import { expect } from 'chai';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 
 const run = promisify(execFile);
 
@@ -97,7 +98,9 @@ describe('cslb completion', () => {
       });
 
       for (const [line, candidates] of CASES) {
-        it(`offers ${candidates.join(', ') || 'nothing'} for \`${line}\``, async () => {
+        // The program finds the candidates. Each shell has its own way with `=`, with file names and with no candidates.
+        const runsInCi = shell === 'bash' || /=y|policy.my|plan my|--exclude-/.test(line);
+        it(`offers ${candidates.join(', ') || 'nothing'} for \`${line}\`${searchUnless(runsInCi)}`, async () => {
           const env = { HOME: directory, PATH: `${join(directory, 'bin')}:${process.env.PATH}` };
           const { stdout, stderr } = await run(shell, pressTab(line), { cwd: directory, env });
           const offered = new Set(stdout.replaceAll('\\ ', ' ').split('\n').filter(Boolean));

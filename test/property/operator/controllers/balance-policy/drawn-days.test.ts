@@ -6,7 +6,7 @@ import { playWithoutPolicy, playWithPolicy } from '../../../../support/closed-lo
 import { taggedSeeds } from '../../../../support/properties/searches.ts';
 
 /** Each of these days has found a fault. Some tempt a policy to overfill a node (6 and 13), or to use a saturated one (7 and 14). */
-const KEPT_SEEDS = { extended: [6, 7], search: [13, 14, 29, 96] };
+const KEPT_SEEDS = { extended: [6], search: [7, 13, 14, 29, 96] };
 const DAY_WITH_APPROVALS = 12;
 const { DAY_SEEDS } = process.env;
 const DRAWN_SEEDS = DAY_SEEDS
