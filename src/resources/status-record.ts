@@ -172,12 +172,12 @@ export const MAX_STATUS_BYTES = 608 * 1024;
  * lists of guests, which only views read. The rest of the status fits even if every list has its maximum length.
  */
 export function trimToMaxSize<S extends object>(status: S): S {
-  const nodes = 'nodes' in status && Array.isArray(status.nodes) ? status.nodes : [];
-  if (nodes.some(({ guests }) => Array.isArray(guests)) && bytesOf(status) > MAX_STATUS_BYTES)
-    return trimToMaxSize({ ...status, nodes: nodes.map(({ guests: _, ...node }) => node) });
-  if (!('history' in status) || !Array.isArray(status.history)) return status;
   let excess = bytesOf(status) - MAX_STATUS_BYTES;
   if (excess <= 0) return status;
+  const nodes = 'nodes' in status && Array.isArray(status.nodes) ? status.nodes : [];
+  if (nodes.some(({ guests }) => Array.isArray(guests)))
+    return trimToMaxSize({ ...status, nodes: nodes.map(({ guests: _, ...node }) => node) });
+  if (!('history' in status) || !Array.isArray(status.history)) return status;
   let kept = status.history.length;
   while (kept > 0 && excess > 0) {
     kept -= 1;

@@ -4,7 +4,8 @@ import type { StructuralSchema } from './structural-schema.ts';
 /**
  * Prunes a value to fit a schema. Truncates long strings and lists, and drops unknown fields. An object that
  * lacks a required field is dropped entirely. Returns undefined if nothing is left. Does not evaluate CEL
- * rules. Keeps unknown enum values, which a newer version may have stored under its CRD.
+ * rules. Keeps unknown enum values, which a newer version may have stored under its CRD. A part that fits is returned
+ * itself, so that a later comparison can skip it.
  */
 export function fitToSchema(schema: StructuralSchema, value: unknown): unknown {
   switch (schema.type) {
@@ -26,20 +27,25 @@ function fitObject(
   value: Readonly<Record<string, unknown>>,
 ) {
   if (properties === undefined) return value;
-  const fields = Object.entries(value).flatMap(([name, part]) => {
+  const result: Record<string, unknown> = {};
+  let isUnchanged = true;
+  for (const name of Object.keys(value)) {
     const property = properties[name];
-    const fit = property && fitToSchema(property, part);
-    return fit === undefined ? [] : [[name, fit] as const];
-  });
-  const result = Object.fromEntries(fields);
-  return required.every((name) => name in result) ? result : undefined;
+    const fit = property && fitToSchema(property, value[name]);
+    if (fit !== undefined) result[name] = fit;
+    isUnchanged &&= fit !== undefined && fit === value[name];
+  }
+  if (!required.every((name) => name in result)) return undefined;
+  return isUnchanged ? value : result;
 }
 
 function fitList({ items, maxItems }: StructuralSchema, value: readonly unknown[]): readonly unknown[] {
   const fit = items
     ? value.map((item) => fitToSchema(items, item)).filter((item) => item !== undefined)
     : value;
-  return fit.slice(0, maxItems);
+  const keptItems = fit.slice(0, maxItems);
+  const isUnchanged = keptItems.length === value.length && keptItems.every((item, at) => item === value[at]);
+  return isUnchanged ? value : keptItems;
 }
 
 function fitString(schema: StructuralSchema, value: string): string | undefined {

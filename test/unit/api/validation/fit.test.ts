@@ -28,6 +28,15 @@ describe('a value that is fitted into a schema', () => {
     ]);
   });
 
+  it('shares the parts that fit with the original, and leaves the original unchanged', () => {
+    const list = [{ vmid: 1 }, { vmid: 2, name: undefined }];
+    const fit = fitToSchema(LIST, list) as readonly object[];
+    expect(fit).to.deep.equal([{ vmid: 1 }, { vmid: 2 }]);
+    expect(fit[0]).to.equal(list[0]);
+    expect(list[1]).to.have.property('name');
+    expect(fitToSchema(LIST, fit)).to.equal(fit);
+  });
+
   for (const { kind, schema } of CRD_FILES) {
     const { status } = schema.properties ?? {};
     // A GuestReport has no status.
