@@ -1,8 +1,10 @@
 import { isStalledByHarm } from '../api/condition-updates.ts';
 import type { PlanStatus } from '../api/generated/balance-policy.ts';
+import { readStatus } from '../api/validation/validate-manifest.ts';
 import type { SettingTerms } from '../balancing/model/setting-terms.ts';
 import { orAborted } from '../lib/abort.ts';
 import { messageOf } from '../lib/errors.ts';
+import { fieldsOf } from '../lib/fields.ts';
 import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import type { LivePlan } from '../migrations/plan/plan-migrations.ts';
 import { notQuorate } from '../migrations/quorum.ts';
@@ -39,7 +41,6 @@ import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts'
 import { balanceTerms } from './files/advice-terms.ts';
 import { editableFile, loadPolicyFile } from './files/policy-file.ts';
 import { withSetUpCluster } from './files/set-up.ts';
-import { parseMaintenance } from './maintenance/local/filed-maintenance.ts';
 import { createOwnGuestFinder, identifyMachine } from './maintenance/own-guest.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
@@ -147,13 +148,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
       });
       if (confirmedChange !== undefined) return await confirmCluster(record, io);
       if (acceptedUntil !== undefined)
-        return await acceptHarm(
-          record,
-          state.store.name,
-          Date.parse(acceptedUntil),
-          cluster.probe.proxmoxTime,
-          io,
-        );
+        return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
       // A cron job may pass this option at every run, so it opens only the nodes that have stranded a container.
       if (retriesNodes) await record.watch.store(withoutStranding);
       return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
@@ -186,13 +181,14 @@ async function confirmCluster(record: RunRecord, io: CommandIo): Promise<ExitCod
 /** Accepts the guests that were found harmed until a time. Exits with 1 if later harm still stops the runs. */
 async function acceptHarm(
   { watch, maintenance }: RunRecord,
-  stateName: string,
   until: number,
   proxmoxTime: number,
   io: CommandIo,
 ): Promise<ExitCode> {
   const before = vmidsToAccept(watch.lists(), until).length;
-  const isMaintenanceStalled = isStalledByHarm(parseMaintenance(maintenance, stateName)?.status);
+  const status = readStatus('NodeMaintenance', fieldsOf(maintenance).status ?? {});
+  // A maintenance that another version has stored may be stalled, but must not prevent the acceptance.
+  const isMaintenanceStalled = status === undefined || isStalledByHarm(status);
   await watch.store((lists) => withAcceptance(lists, until, proxmoxTime, isMaintenanceStalled));
   const left = openHarm(watch.lists());
   io.stdout.write(

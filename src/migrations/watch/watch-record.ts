@@ -154,7 +154,7 @@ export function withAcceptance(
   record: WatchRecord,
   cutoffTime: number,
   now: number,
-  isMaintenanceStalled = false,
+  isMaintenanceStalled: boolean,
 ): WatchRecord {
   // A time in the future would accept harm before it happens.
   if (cutoffTime > now + MAX_NODE_CLOCK_SKEW_MS) return record;

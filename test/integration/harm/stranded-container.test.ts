@@ -1,5 +1,7 @@
 // @extended: It lets days pass on the simulator.
 
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
@@ -201,27 +203,39 @@ describe('a drain whose token cannot bring back a container that pve2 does not s
     expect([site.down(), site.condition('Ready')?.reason]).to.deep.equal([[], 'Drained']);
   });
 
-  it('leaves no further container down after `cslb balance --accept-harm`, although only pve2 has room', async () => {
-    const scenario = ordinaryCluster(GUESTS, {}, [...BALANCING_PRIVILEGES, 'Pool.Allocate']);
-    const clock = createVirtualClock();
-    simulator = await startDirectSimulator({ scenario, clock });
-    const { control, cluster } = simulator;
-    const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) => clock.advance(milliseconds));
-    const drain = () => cslb('drain pve1 --restart-containers --yes');
-    await clock.advance(1_200_000);
-    control.failStarts('pve2');
-    await drain();
-    const { vmid } = cluster.guests().find(({ node }) => node === 'pve2') ?? expect.fail();
-    control.bulkMigrate('pve2', [vmid], 'pve1');
-    await clock.advance(60_000);
-    control.actAsUser(vmid, 'start');
-    await clock.advance(2 * 3_600_000);
-    const [flags] = /--accept-harm [^`]+/.exec((await drain()).text) ?? expect.fail();
-    await cslb(`balance ${flags}`);
-    const { text } = await drain();
-    expect(cluster.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
-    expect(text).to.contain('pve2 receives no guests for up to a day');
-  });
+  for (const [situation, isReadable] of [
+    ['although only pve2 has room', true],
+    ["although that command cannot read the drain's status", false],
+  ] as const)
+    it(`leaves no further container down after \`cslb balance --accept-harm\`, ${situation}`, async () => {
+      const scenario = ordinaryCluster(GUESTS, {}, [...BALANCING_PRIVILEGES, 'Pool.Allocate']);
+      const clock = createVirtualClock();
+      simulator = await startDirectSimulator({ scenario, clock });
+      const { control, cluster } = simulator;
+      const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) => clock.advance(milliseconds));
+      const stateFile = join(labs.folder, 'state.json');
+      const drain = () => cslb(`drain pve1 --restart-containers --yes --state ${stateFile}`);
+      const replaceInState = (text: string, replacement: string) =>
+        writeFileSync(stateFile, readFileSync(stateFile, 'utf8').replace(text, replacement));
+      await clock.advance(1_200_000);
+      control.failStarts('pve2');
+      await drain();
+      const { vmid } = cluster.guests().find(({ node }) => node === 'pve2') ?? expect.fail();
+      control.bulkMigrate('pve2', [vmid], 'pve1');
+      await clock.advance(60_000);
+      control.actAsUser(vmid, 'start');
+      await clock.advance(2 * 3_600_000);
+      const [flags] = /--accept-harm [^`]+/.exec((await drain()).text) ?? expect.fail();
+      if (!isReadable) {
+        replaceInState('"Draining"', '"OfALaterVersion"');
+        expect((await drain()).text).to.contain('has a maintenance that this version cannot read');
+      }
+      expect((await cslb(`balance ${flags} --state ${stateFile}`)).code).to.equal(0);
+      replaceInState('"OfALaterVersion"', '"Draining"');
+      const { text } = await drain();
+      expect(cluster.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
+      expect(text).to.contain('pve2 receives no guests for up to a day');
+    });
 });
 
 describe('cslb balance with a token that cannot bring back a container that pve2 does not start', function () {

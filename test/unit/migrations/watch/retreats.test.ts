@@ -276,7 +276,7 @@ describe('a node that has stranded a container, because the token may not start 
   const MOVED_GUEST = inStage('Forbidden', { ...FAILED_START, state: 'Restarted', node: 'pve1' });
 
   it('accepts guests at once after an acceptance if the container has left it', () => {
-    const record = withAcceptance({ ...RECORD, harmedGuests: [MOVED_GUEST] }, msAt(60), msAt(90));
+    const record = withAcceptance({ ...RECORD, harmedGuests: [MOVED_GUEST] }, msAt(60), msAt(90), false);
     expect([reasonAt(90, record), record.harmedGuests]).to.deep.equal([undefined, []]);
   });
 
@@ -289,7 +289,7 @@ describe('a node that has stranded a container, because the token may not start 
   });
 
   it('stays closed for the usual day after an acceptance while the container is still down there', () => {
-    const record = withAcceptance({ ...RECORD, harmedGuests: [DOWN_GUEST] }, msAt(60), msAt(90));
+    const record = withAcceptance({ ...RECORD, harmedGuests: [DOWN_GUEST] }, msAt(60), msAt(90), false);
     expect(record.incidents).to.deep.equal([FAILURE]);
     expect(reasonAt(90, record)).to.contain('receives no guests for up to a day');
     expect(reasonAt(WEEK, record)).to.equal(undefined);
@@ -305,7 +305,7 @@ describe('a node that has stranded a container, because the token may not start 
         harmed({ vmid: 103 }),
       ],
     };
-    expect(withAcceptance(record, msAt(60), msAt(90)).incidents).to.deep.equal([otherFailure]);
+    expect(withAcceptance(record, msAt(60), msAt(90), false).incidents).to.deep.equal([otherFailure]);
   });
 
   it('leaves only a container that is still down listed after a retry, and keeps the entries of other guests', () => {
@@ -353,7 +353,7 @@ describe('a node that has stranded a container, because the token may not start 
     expect(reasonAt(WEEK, RECORD, 600)).to.equal(undefined);
     for (const record of [
       withRetriedNodes(RECORD),
-      withAcceptance(RECORD, msAt(60), msAt(WEEK)),
+      withAcceptance(RECORD, msAt(60), msAt(WEEK), false),
       withRepairedStart(RECORD, { vmid: 101, node: 'pve2' }),
     ])
       expect([reasonAt(WEEK, record), vmidsToAccept(record, msAt(WEEK))]).to.deep.equal([undefined, []]);
@@ -362,7 +362,7 @@ describe('a node that has stranded a container, because the token may not start 
   it('is not opened by the acceptance of earlier harm', () => {
     expect([59, 60].map((seconds) => vmidsToAccept(RECORD, msAt(seconds)))).to.deep.equal([[], [101]]);
     const record = { ...RECORD, harmedGuests: [MOVED_GUEST] };
-    expect(withAcceptance(record, msAt(59), msAt(WEEK))).to.deep.include(record);
+    expect(withAcceptance(record, msAt(59), msAt(WEEK), false)).to.deep.include(record);
   });
 
   it('raises no alert after a day while its last boot is unknown, because it may have been repaired', () => {

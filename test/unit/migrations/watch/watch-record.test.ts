@@ -79,7 +79,7 @@ describe('withWatched', () => {
 
 describe('withAcceptance at second 100', () => {
   const accepted = (changes: object, until: number) =>
-    withAcceptance({ harmedGuests: [harmed(changes)] }, msAt(until), msAt(100)).harmedGuests;
+    withAcceptance({ harmedGuests: [harmed(changes)] }, msAt(until), msAt(100), false).harmedGuests;
   for (const [title, changes, until, expected] of [
     ['accepts harm from that very time', {}, 60, [harmed({ acceptedTime: timeAt(100) })]],
     ['leaves later harm open', {}, 59, [harmed()]],
@@ -99,7 +99,7 @@ describe('withAcceptance at second 100', () => {
   it('drops the possibly harmed guests that were listed until that time', () => {
     const possiblyHarmedGuests = [harmed(), harmed({ vmid: 102, harmTime: timeAt(61) })];
     expect(
-      vmidsOf(withAcceptance({ possiblyHarmedGuests }, msAt(60), msAt(100)).possiblyHarmedGuests),
+      vmidsOf(withAcceptance({ possiblyHarmedGuests }, msAt(60), msAt(100), false).possiblyHarmedGuests),
     ).to.deep.equal([102]);
   });
 });
