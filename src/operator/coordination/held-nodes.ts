@@ -52,7 +52,7 @@ function heldBy(maintenance: StoredMaintenance, name: string): HeldNode {
   return { name, holder: `NodeMaintenance '${objectKey(maintenance)}'` };
 }
 
-/** Returns the nodes of the drains that have not begun, and whether more than its turn keeps each from beginning. */
+/** Returns the nodes of the drains that have not begun. A drain is blocked unless it only waits for another maintenance. */
 function waitingDrains(maintenances: readonly StoredMaintenance[], now: number) {
   return maintenances
     .filter((each) => keepsNodeEmpty(each.spec.action))

@@ -854,8 +854,8 @@ spec:
                         maxLength: 20
                 incidents:
                   description: >-
-                    The guests that came to harm after they arrived on a node, within the last day
-                    unless they are `stranded`.
+                    The guests that came to harm after they arrived on a node. An incident
+                    is kept for a day, or longer if it is `stranded`.
                     A node with one incident receives one guest at a time, until such a guest has
                     run for ten minutes. A node with two, or one that went down, receives none.
                   type: array
