@@ -2,7 +2,6 @@ import { type MaintenanceAction, rebootsNodes } from '../../api/maintenance-acti
 import { usageError } from '../../lib/errors.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
-import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { describeRecovery, describeRestart } from '../../migrations/watch/harm-messages.ts';
 import { createNodeHolds } from '../../proxmox/nodes/node-holds.ts';
 import { createProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
@@ -20,7 +19,7 @@ import {
   parseOptions,
   variableText,
 } from '../option-table.ts';
-import { PLACE_OPTIONS, placeArguments, stateLocationOf } from '../state/place-options.ts';
+import { cslbCommand, PLACE_OPTIONS, placeArguments, stateLocationOf } from '../state/place-options.ts';
 import { createRunRecord } from '../state/run-record.ts';
 import { NO_LOCK, openRunState, takeSharedLock } from '../state/run-state.ts';
 import { printable } from '../terminal/table.ts';
@@ -133,8 +132,7 @@ async function maintain(
   if (wish && !isDryRun && isTrueText(variableText(io.env, 'CSLB_DRY_RUN')))
     warnOfIgnored(['CSLB_DRY_RUN'], 'and migrates guests: for a preview, give --dry-run', io);
   const placeArgs = placeArguments(values);
-  const commandFor = (words: readonly string[]) =>
-    ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');
+  const commandFor = (words: readonly string[]) => cslbCommand(words, placeArgs);
 
   async function runOn(cluster: LiveCluster): Promise<ExitCode> {
     const { client, probe } = cluster;

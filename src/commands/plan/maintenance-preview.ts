@@ -110,7 +110,7 @@ async function previewManifest(
   const due = selected.filter((each) => !isAllowedOffline(spec, each, cluster.inventory));
   // Most plans have no maintenance, and save the memory of this code.
   const { turnsOf } = await import('./maintenance-turns.ts');
-  const turns = await turnsOf(spec, due, scope);
+  const turns = await turnsOf({ spec, namespace: namespaceOf(object) }, due, scope);
   const shown = { name, spec, summary: summarizePreview(turns) };
   if (rebootsNodes(spec.action)) {
     const { permissions } = await cluster.rebootFacts();
@@ -131,10 +131,13 @@ async function previewManifest(
 
 /** A manifest without a namespace may end up in any, so only two different namespaces tell objects apart. */
 function sharesCluster(maintenance: NodeMaintenance, policy: BalancePolicy): boolean {
-  const namespaces = [maintenance, policy].flatMap(
-    (object) => fieldsOf(fieldsOf(object).metadata).namespace || [],
-  );
+  const namespaces = [maintenance, policy].flatMap((object) => namespaceOf(object) ?? []);
   return maintenance.spec.clusterRef.name === policy.spec.clusterRef.name && new Set(namespaces).size <= 1;
+}
+
+function namespaceOf(manifest: NodeMaintenance | BalancePolicy): string | undefined {
+  const { namespace } = fieldsOf(fieldsOf(manifest).metadata);
+  return namespace ? String(namespace) : undefined;
 }
 
 export function drainsIn(maintenances: readonly MaintenancePreview[]): readonly DrainPreview[] {

@@ -4,6 +4,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { NodeSurvey } from '../../maintenance/checks/obstacles.ts';
 import { inheritedSpec, withOwnSettings } from '../../maintenance/moves/inherited-settings.ts';
 import { type NodeTurn, previewMaintenance } from '../../maintenance/preview/preview-maintenance.ts';
+import { kubectlDrainCommand } from '../../maintenance/state/drain-command.ts';
 import { shutdownWithoutKubernetes } from '../../maintenance/state/kubernetes-shutdown.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import type { LoadedCluster } from '../connection/loaded-cluster.ts';
@@ -11,14 +12,20 @@ import { failoverFactsOf, planningFor } from './loaded-planning.ts';
 
 /** Predicts the turns of a NodeMaintenance in the input of `cslb plan`. */
 
+interface PlacedSpec {
+  readonly spec: NodeMaintenanceSpec;
+  /** Undefined if the manifest has none. */
+  readonly namespace: string | undefined;
+}
+
 export async function turnsOf(
-  spec: NodeMaintenanceSpec,
+  { spec, namespace }: PlacedSpec,
   nodes: readonly string[],
   { cluster, policy }: { readonly cluster: LoadedCluster; readonly policy: BalancePolicy | undefined },
 ): Promise<readonly NodeTurn[]> {
   const inherited = inheritedSpec(policy === undefined ? [] : [policy.spec]);
   const surveys = await Promise.all(
-    nodes.map(async (node) => [node, await toReading(surveyOf(node, spec, cluster))] as const),
+    nodes.map(async (node) => [node, await toReading(surveyOf(node, { spec, namespace }, cluster))] as const),
   );
   const turns = await previewMaintenance(
     {
@@ -46,7 +53,7 @@ export async function turnsOf(
  */
 async function surveyOf(
   node: string,
-  { action, clusterRef }: NodeMaintenanceSpec,
+  { spec: { action, clusterRef }, namespace }: PlacedSpec,
   cluster: LoadedCluster,
 ): Promise<NodeSurvey> {
   const [{ quorum, ceph, seesAllGuests, deniedPaths }, { haOnReboot, wouldStart, fitness }] =
@@ -68,6 +75,6 @@ async function surveyOf(
     foreignMigrations: [],
     missingPrivileges: [],
     program: 'kubectl cslb',
-    drainCommand: `kubectl cslb drain ${node} --cluster ${clusterRef.name}`,
+    drainCommand: kubectlDrainCommand(node, clusterRef.name, namespace),
   };
 }

@@ -31,6 +31,7 @@ import { describePlanningTimeout } from '../../policy/status/policy-conditions.t
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { type Examinations, type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 import { withOwnContainers } from '../maintenance/own-guest.ts';
+import { cslbCommand } from '../state/place-options.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
@@ -259,7 +260,7 @@ function notesOnInput(plan: Plan, loaded: LoadedCluster, listed: Plan['problems'
     !quorate && NO_QUORUM,
     inventory.bulkShutdown && describeWait(bulkShutdownWait(inventory.bulkShutdown)),
     ...shortened(absent, 'more nodes take no part.'),
-    ...describeGuestsInMode({ cluster, settings }, 'cslb', placeArgs),
+    ...describeGuestsInMode({ cluster, settings }, (node) => cslbCommand(['drain', node], placeArgs)),
     ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
     assumed(),
     unexamined.length > 0 &&

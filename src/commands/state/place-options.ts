@@ -1,3 +1,4 @@
+import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { CONNECTION_OPTIONS } from '../connection/connection-options.ts';
 import { SET_UP_OPTION, type SetUp } from '../files/set-up.ts';
 import { type OptionValues, withoutSecrets } from '../option-table.ts';
@@ -45,4 +46,9 @@ export function placeArguments(values: PlaceValues): readonly string[] {
         .flatMap((value) => (typeof value === 'string' ? [`--${name}`, value] : [`--${name}`])),
     );
   return withoutSecrets(args, table);
+}
+
+/** Returns a command of `cslb` that reaches the same cluster, policy and state as `placeArgs`. */
+export function cslbCommand(words: readonly string[], placeArgs: readonly string[] = []): string {
+  return ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');
 }

@@ -16,6 +16,7 @@ import { reportContents } from '../../resources/report-contents.ts';
 import { formatVmidRange } from '../../resources/report-coverage.ts';
 import { type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 import { parseMaintenance } from '../maintenance/local/filed-maintenance.ts';
+import { cslbCommand } from './place-options.ts';
 import type { StoredState } from './run-record.ts';
 import { acceptCommand, balanceCommand } from './run-watch.ts';
 
@@ -86,7 +87,7 @@ export function withPresentLoads(filed: FiledCluster, measured: Plan, now: numbe
     lastEvaluationTime: formatTime(filed.cluster.inventory.proxmoxTime),
   };
   const subject = { cluster: filed.cluster.inventory.cluster, settings: settingsOf(filed.cluster) };
-  const warnings = describeGuestsInMode(subject, 'cslb', filed.args);
+  const warnings = describeGuestsInMode(subject, (node) => cslbCommand(['drain', node], filed.args));
   const findings = warnings.length > 0 && { warnings };
   if (!holdsStill(filed, measured))
     return {

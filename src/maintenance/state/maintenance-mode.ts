@@ -13,8 +13,6 @@ import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
-import { shellQuote } from '../../lib/text/shell-quote.ts';
-import type { MaintenanceProgram } from './advice.ts';
 
 /** Describes what is left to do about a node in HA's maintenance mode. This module does no I/O. */
 
@@ -73,13 +71,10 @@ export function explainFailingMove(guest: Guest): { readonly cause: string; read
 /**
  * Counts the guests that HA leaves running on each node in an admin's maintenance mode, and names the drain, unless the
  * policy drains that node itself.
- *
- * @param args The arguments with which the drain reaches the same cluster.
  */
 export function describeGuestsInMode(
   { cluster, settings }: { readonly cluster: Cluster; readonly settings: BalanceSettings },
-  program: MaintenanceProgram,
-  args: readonly string[] = [],
+  drainCommand: (node: string) => string,
 ): readonly string[] {
   return cluster.nodes.flatMap(({ name, byRequest }) => {
     if (!byRequest) return [];
@@ -87,11 +82,10 @@ export function describeGuestsInMode(
     const count = guests.filter(({ status, ha }) => status !== 'stopped' && !ha?.target).length;
     const failingGuest = guests.find(({ ha }) => ha?.isMoveFailing);
     const isDrainedByPolicy = settings.strategy === 'Optimize' && isDrained(name, settings.placement);
-    const command = [program, 'drain', ...[name, ...args].map(shellQuote)].join(' ');
     return present([
       count > 0 &&
         !isDrainedByPolicy &&
-        `${name} is in HA's maintenance mode, and still runs ${countOf(count, 'guest')}. To empty it: \`${command}\`.`,
+        `${name} is in HA's maintenance mode, and still runs ${countOf(count, 'guest')}. To empty it: \`${drainCommand(name)}\`.`,
       failingGuest && describeObstacle(explainFailingMove(failingGuest)),
     ]);
   });

@@ -1,5 +1,6 @@
 import { annotateCommand, retryCommand } from '../../api/annotate-command.ts';
 import { PASS_GATE } from '../../api/resource.ts';
+import { kubectlDrainCommand } from '../../maintenance/state/drain-command.ts';
 import type { MaintenanceTerms } from '../../maintenance/state/maintenance.ts';
 import { isManagedByTool } from '../../resources/deployment-tools.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
@@ -11,8 +12,7 @@ export function objectTerms(record: { readonly object: StoredMaintenance }): Mai
   return {
     program: 'kubectl cslb',
     retryCommand: retryCommand('nmaint', metadata),
-    drainCommand: (node) =>
-      `kubectl cslb drain ${node} --cluster ${spec.clusterRef.name} -n ${metadata.namespace}`,
+    drainCommand: (node) => kubectlDrainCommand(node, spec.clusterRef.name, metadata.namespace),
     howToResume: () => howToResume(record.object),
     howToReturn: () => howToReturn(record.object),
     passCommand: (id) => passCommand(metadata, id),

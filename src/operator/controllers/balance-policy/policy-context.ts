@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { annotateCommand, retryCommand } from '../../../api/annotate-command.ts';
 import { APPROVE } from '../../../api/resource.ts';
 import { type LockedNode, readLockedNode } from '../../../maintenance/hold/locked-node.ts';
+import { kubectlDrainCommand } from '../../../maintenance/state/drain-command.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../../maintenance/state/held-nodes.ts';
 import { describeGuestsInMode } from '../../../maintenance/state/maintenance-mode.ts';
 import { operatorPlanning } from '../../../migrations/plan/plan-migrations.ts';
@@ -117,12 +118,9 @@ export function createPolicyContext(
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
       notes: (livePlan) => [
-        ...describeGuestsInMode(livePlan, 'kubectl cslb', [
-          '--cluster',
-          record.object.spec.clusterRef.name,
-          '-n',
-          namespace,
-        ]),
+        ...describeGuestsInMode(livePlan, (node) =>
+          kubectlDrainCommand(node, record.object.spec.clusterRef.name, namespace),
+        ),
         ...describeControlPlanesTogether(livePlan),
       ],
       approveCommand: (planId) =>
