@@ -7,7 +7,10 @@ export interface Suite extends MochaSuite {
   readonly workload: Workload;
   /** The most processes outside the core tier. Each compiles the sources, and many start a control plane. */
   readonly parts: number;
-  /** The files that get a second process in the core tier. They run the same code, and share its cached plans. */
+  /**
+   * The files that get a second process in the core tier, if the machine has the cores for it. They run the same code,
+   * and share its cached plans.
+   */
   readonly coreGroup?: RegExp;
 }
 
@@ -55,16 +58,16 @@ export function splitSuite(
   tier: Tier | undefined,
   cores = availableParallelism(),
 ): readonly (readonly string[])[] {
+  const count = Math.ceil(parts * Math.min(1, cores / CORES_FOR_ALL_PARTS));
   if (tier === 'core') {
     const { grouped, others } = Object.groupBy(files, (file) =>
-      coreGroup?.test(file) ? 'grouped' : 'others',
+      count > 1 && coreGroup?.test(file) ? 'grouped' : 'others',
     );
     return [grouped, others].filter((part) => part !== undefined);
   }
   const { long = [], others = [] } = Object.groupBy(files, (file) =>
     tier !== 'extended' && LONG_FILES.includes(file) ? 'long' : 'others',
   );
-  const count = Math.ceil(parts * Math.min(1, cores / CORES_FOR_ALL_PARTS));
   return [...long.map((file) => [file]), ...distribute(others, count)];
 }
 

@@ -45,6 +45,12 @@ describe('the parts of a test run', () => {
     expect(counts).to.deep.equal([3, 6, 6]);
   });
 
+  it('are one for the core unit tests on two cores, and two on four', () => {
+    const unit = MOCHA_SUITES.find(({ name }) => name === 'unit') ?? expect.fail('There is no such suite.');
+    const counts = [2, 4].map((cores) => splitSuite(unit, testFiles(unit), 'core', cores).length);
+    expect(counts).to.deep.equal([1, 2]);
+  });
+
   it('give each long file a process of its own among the searches', () => {
     const parts = MOCHA_SUITES.flatMap((suite) => splitSuite(suite, testFiles(suite), 'search'));
     expect(parts).to.include.deep.members(LONG_FILES.map((file) => [file]));
