@@ -28,7 +28,7 @@ for (const [chart, recorded] of Object.entries(readLastRelease().values)) {
 const TOKEN = { tokenId: 'a@pve!b', tokenSecret: 'c' };
 const SPEC = { endpoints: ['https://pve1.example:8006'] };
 
-describe('credentials in the values, with certificates that the chart cannot see,', () => {
+describe('credentials in the values, with certificates that the chart cannot see, @extended', () => {
   for (const [what, cluster] of [
     ['a CA in another object', { ca: { existingConfigMap: 'lab-ca' } }],
     ['no verification', { spec: { ...SPEC, tls: { insecureSkipVerify: true } } }],

@@ -3,8 +3,8 @@ import { readScenarios } from '../support/scenarios/read-scenarios.ts';
 import { runScenario } from '../support/scenarios/run-scenario.ts';
 import { openScenarioWorld } from '../support/scenarios/scenario-world.ts';
 
-/** The scenarios that `npm test` runs: what most users do, and one or two of each subject. */
-const CORE_SCENARIOS = ['balances', 'outside-window', 'ha-moves', 'failed-migration', 'quorum-lost'];
+/** The scenarios that `npm test` runs: one or two of each subject. The main job has a test of its own. */
+const CORE_SCENARIOS = ['outside-window', 'ha-moves', 'failed-migration', 'quorum-lost'];
 /** These scenarios write the main parts of each status, or depend on the API server. The others have one in memory. */
 const ON_REAL_SERVER = [
   ...['balances', 'optimize', 'approve', 'ha-moves', 'failed-migration'],

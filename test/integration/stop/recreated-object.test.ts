@@ -60,7 +60,7 @@ describe('an object that a GitOps tool creates again', () => {
       expect((await readCluster(world)).status).to.not.have.property('stops');
     });
 
-    it(`stays stopped as a ${work.title} if the operator is down meanwhile, until the status's command @core`, async () => {
+    it(`stays stopped as a ${work.title} if the operator is down meanwhile, until the status's command${work === POLICY_WORK ? ' @core' : ''}`, async () => {
       const world = await stopped(work);
       world.killOperator();
       await recreate(world, work);

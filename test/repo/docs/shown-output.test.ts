@@ -91,7 +91,7 @@ describe('the output that the guides show', () => {
     }
   }
 
-  it('is the advice that a policy gives if a ZFS cache of Proxmox VE 8 counts as load', async () => {
+  it('is the advice that a policy gives if a ZFS cache of Proxmox VE 8 counts as load @extended', async () => {
     const { env, clock } = await labs.start({
       cluster: { version: '8.4' },
       nodes: [host('pve1', 64, { zfsCache: '32Gi' }), host('pve2', 64), host('pve3', 64)],

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { followMaintenance } from '../../../src/commands/maintenance/follow-maintenance.ts';
 import { gateHooksOf } from '../../../src/commands/maintenance/gates/gate-options.ts';
@@ -9,7 +10,7 @@ import { createPolicyWorld } from '../../support/policies/policy-world.ts';
 const MINUTE = 60_000;
 
 describe('a command whose first step fails after its node has booted during that step', () => {
-  it('waits until the guests of the node run, and then stalls instead of going on @extended', async () => {
+  it('waits until the guests of the node run, and then stalls instead of going on', async () => {
     const world = createPolicyWorld();
     addBoundGuest(world.proxmox, 900, 'pve3');
     world.maintain({

@@ -58,7 +58,7 @@ describe('cslb simulate', () => {
     return { said, caFile, status: response.statusCode, body, code: await ended };
   }
 
-  it('serves a scenario, says where in one line, and ends when told to', async () => {
+  it('serves a scenario, says where in one line, and ends when told to @extended', async () => {
     const { said, caFile, status, code } = await serveAndGet('/nodes/pve1/status');
     expect(said).to.deep.equal({
       url: said.url,

@@ -93,7 +93,7 @@ describe('the first request of cslb reboot', () => {
         store.write(stateFileText(proxmox, {}, incidents(proxmox, avoidedNode))),
     };
     for (const [situation, arrange] of Object.entries(situations)) {
-      it(`avoids ${avoidedNode} if ${situation}`, async () => {
+      it(`avoids ${avoidedNode} if ${situation}${avoidedNode === 'pve3' ? '' : ' @extended'}`, async () => {
         const reboot = killableReboot();
         await arrange(reboot);
         expect(await firstRequest(reboot)).to.equal(`302 pve5 ${open}`);
@@ -101,7 +101,7 @@ describe('the first request of cslb reboot', () => {
     }
   }
 
-  it('is not sent while another command keeps a node empty', async () => {
+  it('is not sent while another command keeps a node empty @extended', async () => {
     const { proxmox, run, output } = killableReboot();
     holdByCommand(proxmox, 'pve6');
     await run({}, 150);

@@ -49,7 +49,7 @@ describe('after an admin has emptied a node, the operator', () => {
     expect(message?.match(/jane@pve|retry-nodes/g)).to.deep.equal(['jane@pve', 'retry-nodes']);
   });
 
-  it('still waits after its restart, although Proxmox no longer lists the task', async () => {
+  it('still waits after its restart, although Proxmox no longer lists the task @extended', async () => {
     const { world, proxmox, run } = byOperator({ ...ONLY_FIRST, interval: '1m' });
     emptyByHand(proxmox);
     await run(30);
@@ -88,7 +88,7 @@ describe('after an admin has emptied a node, the operator', () => {
       /^[^.]*cannot leave pve1/,
     ],
   ] as const) {
-    it(outcome, async () => {
+    it(`${outcome} @extended`, async () => {
       const exclusions = { ...ONLY_FIRST.exclusions, vmids: [101, 102, 103, 104] };
       const { proxmox, run, status } = byOperator({ ...ONLY_FIRST, exclusions });
       emptyByHand(proxmox, node);

@@ -279,7 +279,8 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
 
 describe('a maintenance that drains a node', () => {
   for (const [situation, [drain, requests]] of Object.entries(CASES)) {
-    it(`requests ${requests.length} of 2 migrations if it ${situation}`, async () => {
+    const isSlow = /harmed two guests|may overfill|a rule from|a reserve/.test(situation);
+    it(`requests ${requests.length} of 2 migrations if it ${situation}${isSlow ? ' @extended' : ''}`, async () => {
       let events: PolicyWorld['events'] = [];
       const given: Drain['given'] = (proxmox, world) => {
         events = world.events;

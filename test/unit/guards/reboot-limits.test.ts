@@ -42,7 +42,8 @@ const CHANGES: Readonly<Record<string, readonly [(world: PolicyWorld) => void, r
 
 describe('a maintenance that has rebooted a node', () => {
   for (const [situation, [change, requests]] of Object.entries(CHANGES)) {
-    it(`brings ${requests.length} of 2 guests back if ${situation}`, async () => {
+    const tier = requests.length === 1 ? ' @extended' : '';
+    it(`brings ${requests.length} of 2 guests back if ${situation}${tier}`, async () => {
       const world = await startDrain({ spec: REBOOT });
       const isReturning = () => world.maintenance().status?.nodes?.[0]?.state === 'Returning';
       expect(await world.run(900_000, isReturning)).to.equal(true);

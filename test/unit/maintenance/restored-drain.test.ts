@@ -37,7 +37,7 @@ describe('a drain that is restored without its status', () => {
     ['that is reconciled first', {}],
     ["after the drain's window has closed", CLOSED_WINDOW],
   ] as const) {
-    it(`keeps its node from a policy ${situation}`, async () => {
+    it(`keeps its node from a policy ${situation} @extended`, async () => {
       const { world, newTargets } = await afterLoss(isComplete);
       world.apply('lab', BALANCING);
       world.maintain({ ...DRAIN, ...spec });
@@ -48,7 +48,7 @@ describe('a drain that is restored without its status', () => {
     });
   }
 
-  it('keeps its half-drained node from a policy, also while it waits for its former lock', async () => {
+  it('keeps its half-drained node from a policy, also while it waits for its former lock @extended', async () => {
     const { world, newTargets } = await afterLoss((each) => guestsOn(each, 'pve3').length === 1);
     world.apply('lab', BALANCING);
     world.maintain(DRAIN);
@@ -59,7 +59,7 @@ describe('a drain that is restored without its status', () => {
     expect(newTargets()).to.not.include('pve3');
   });
 
-  it('goes before a restored drain that was waiting for it', async () => {
+  it('goes before a restored drain that was waiting for it @extended', async () => {
     const { world, newTargets } = await afterLoss(isComplete);
     world.maintain({ action: 'Drain', nodes: ['pve1'] }, 'next');
     world.maintain(DRAIN);
@@ -95,7 +95,7 @@ describe('a drain that has not begun', () => {
     expect(await world.run(HOUR, () => targetsOf(world).includes('pve3'))).to.equal(true);
   });
 
-  it("leaves its node to the policies while it waits for another drain's end", async () => {
+  it("leaves its node to the policies while it waits for another drain's end @extended", async () => {
     const world = createPolicyWorld();
     world.maintain({ action: 'Drain', nodes: ['pve4'] }, 'first');
     expect(await world.run(HOUR, () => isComplete(world, 'first'))).to.equal(true);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { type LiveLab, openLiveLab } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
-import { readRelease, readReleases } from '../../support/released/release-folder.ts';
+import { readRelease, readReleases, releaseTag } from '../../support/released/release-folder.ts';
 import {
   fingerprintOf,
   keyDigestOf,
@@ -43,7 +43,7 @@ describe('cslb balance', () => {
     const [begun] = runs.status.migrations;
     if (!begun) throw new Error(`${name} had no migration under way`);
 
-    it(`follows the migration that ${name} has started`, async () => {
+    it(`follows the migration that ${name} has started${releaseTag(name)}`, async () => {
       const clock = createVirtualClock(Date.parse(time));
       const simulator = await startDirectSimulator({ scenario: quickCluster(cluster), clock });
       const [, authority = ''] = runs.identity.split('/');

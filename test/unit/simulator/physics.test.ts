@@ -366,7 +366,7 @@ describe('the migration network', () => {
     expect(transfer.completed).to.equal(true);
   });
 
-  it('moves every byte, no link ever carrying more than it can', () => {
+  it('moves every byte, no link ever carrying more than it can @extended', () => {
     const request = fc.record({
       source: fc.constantFrom('a', 'b'),
       target: fc.constantFrom('c', 'd'),

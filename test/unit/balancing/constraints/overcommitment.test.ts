@@ -104,7 +104,7 @@ describe('the memory that guests are configured with', () => {
     }
   });
 
-  it('is given as the reason why guests stay on a hot node', () => {
+  it('is given as the reason why guests stay on a hot node @extended', () => {
     const { skipped } = makePlan(
       loaded(THREE, AFTER_A_START),
       optimize({ placement: { memoryOvercommitRatio: 1 } }),

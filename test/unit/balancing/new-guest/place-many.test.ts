@@ -25,7 +25,7 @@ describe('many new guests in a large cluster', () => {
     ['until the nodes are full', []],
     ['by their rules', ['db']],
   ] as const) {
-    it(`go where they would go one by one, ${what}, without a plan for each`, () => {
+    it(`go where they would go one by one, ${what}, without a plan for each @extended`, () => {
       const expected = modelNewGuest(cluster({ nodes, guests }), { ...request, tags }, settings);
       const choices = placeMany(expected, 100, settings, () => expect.fail('a plan was started'));
       const exact = chooseNodes(expected, 100, settings, () => true);

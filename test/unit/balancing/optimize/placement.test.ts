@@ -72,7 +72,7 @@ describe('Optimize, with rules', () => {
     expect(plan.predicted.value).to.be.closeTo(2 / 32, 1e-9);
   });
 
-  it('makes no detour if there is another way', () => {
+  it('makes no detour if there is another way @extended', () => {
     // 101 and 102 could change places by way of a third node, since they must not meet.
     const guests = [
       vm(100, 'pve2', 9, 2.2),

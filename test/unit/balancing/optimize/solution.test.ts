@@ -71,7 +71,7 @@ describe('Optimize when its time runs out', () => {
     'guests that each gain less than minimumGain': loaded(['a', 'b'], guestsOn(['a'], 200)),
   };
   for (const [title, cluster] of Object.entries(clusters)) {
-    it(`keeps its best migrations for ${title}, whenever that happens`, () => {
+    it(`keeps its best migrations for ${title}, whenever that happens @extended`, () => {
       const placement = { ...settings().placement, memoryOvercommitRatio: 1 };
       for (const checks of [0, 1, 2, 3, 5, 8, 13, 21, 34, 55, 200]) {
         let left = checks;

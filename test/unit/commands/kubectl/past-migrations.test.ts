@@ -40,7 +40,7 @@ describe('kubectl cslb, asked about past migrations:', () => {
   }
   const migrated = (changes: Partial<HistoryEntry>) => ({ history: [{ ...MIGRATION, ...changes }] });
 
-  it('why and undo give the old name of a guest whose name has changed', async () => {
+  it('why and undo give the old name of a guest whose name has changed @extended', async () => {
     put({ name: 'mail' });
     for (const line of ['why mail', 'why 104 -o json', 'undo mail', 'undo 104 -o json'])
       expect(await output(line)).to.include("guest 104 was called 'vm-104', not 'mail'");

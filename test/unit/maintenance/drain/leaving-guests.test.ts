@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import {
   expectCleanEnd,
@@ -9,7 +10,7 @@ import {
 import { guestsOn, maintainedNode, rebooted } from '../../../support/policies/maintenance-assertions.ts';
 
 describe('a guest that is on its way to an already drained node', () => {
-  it('puts the node back into Draining, and is moved away again before the reboot @extended', async () => {
+  it('puts the node back into Draining, and is moved away again before the reboot', async () => {
     const world = outdatedWorld();
     world.maintain({ nodes: ['pve1'] });
     await runUntil(world, 'Drained');

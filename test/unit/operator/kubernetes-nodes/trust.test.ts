@@ -67,7 +67,7 @@ describe('a PveCluster outside of the trusted namespaces', () => {
     expect(await namesFor('lab')).to.deep.equal(['worker-1', 'elsewhere', 'payroll']);
   });
 
-  it('may drain the Nodes of a cluster for which it has its own credentials', async () => {
+  it('may drain the Nodes of a cluster for which it has its own credentials @extended', async () => {
     const world = worldWithGuest();
     world.evictsPodsFor = [];
     const { client } = addOtherCluster(world);

@@ -36,7 +36,7 @@ function copiedTo(plan: ReturnType<typeof drained>, sizeGib: number): readonly n
 
 describe('disks that Optimize has copied', () => {
   for (const count of [4, 12]) {
-    it(`fit on their targets all together, and leave a tenth free: ${count} guests`, () => {
+    it(`fit on their targets all together, and leave a tenth free: ${count} guests @extended`, () => {
       const guests = Array.from({ length: count }, (_, at) => vm(101 + at, 'pve1', 1, 0, withDisk(100)));
       const plan = drained(guests, [310, 299, 0]);
 

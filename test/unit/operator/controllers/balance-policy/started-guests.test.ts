@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { history, messageOf } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld } from '../../../../support/policies/policy-world.ts';
@@ -5,7 +6,7 @@ import { createPolicyWorld } from '../../../../support/policies/policy-world.ts'
 const MINUTE_MS = 60_000;
 
 describe('a policy and guests with a short uptime', () => {
-  it('waits for guests that have just started, says until when, and moves them after an hour @extended', async () => {
+  it('waits for guests that have just started, says until when, and moves them after an hour', async () => {
     const world = createPolicyWorld(3, 0);
     const startTime = world.proxmox.now() - 6 * MINUTE_MS;
     for (let vmid = 100; vmid < 112; vmid += 1) world.proxmox.addGuest(vmid, 'pve1', { startTime });
@@ -19,7 +20,7 @@ describe('a policy and guests with a short uptime', () => {
     expect(history(world)).to.have.length.above(0);
   });
 
-  it('refills a node right after a maintenance has migrated every guest of the cluster @extended', async () => {
+  it('refills a node right after a maintenance has migrated every guest of the cluster', async () => {
     const world = createPolicyWorld(3, 0);
     for (let vmid = 100; vmid < 112; vmid += 1) world.proxmox.addGuest(vmid, 'pve1');
     world.apply('lab', { spec: { mode: 'DryRun' } });

@@ -26,7 +26,7 @@ describe('a policy that wants to survive the loss of nodes', () => {
     expect(messageOf(world, 'SurvivesNodeLoss')).to.match(/^If pve1 is lost, .* 900 huge \(500Gi/);
   });
 
-  it('is True only while everything is known and the quorum holds', async () => {
+  it('is True only while everything is known and the quorum holds @extended', async () => {
     const world = createPolicyWorld(3);
     const { proxmox } = world;
     world.apply('lab', surviving(1));

@@ -28,7 +28,7 @@ describe('a policy whose planning is delegated', () => {
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('reports that the time for planning ran out', async () => {
+  it('reports that the time for planning ran out @extended', async () => {
     const world = createWorld();
     world.planner = {
       compute: async (...wanted) => ({ ...(await cachingPlanner.compute(...wanted)), cutShort: true }),

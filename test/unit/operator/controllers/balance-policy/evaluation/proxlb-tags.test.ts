@@ -31,7 +31,7 @@ describe('the operator on a cluster with the tags of ProxLB', () => {
     expect(warningsOf(world)).to.have.lengthOf(1);
   });
 
-  it('names them if a maintenance has no policy', async () => {
+  it('names them if a maintenance has no policy @extended', async () => {
     const world = taggedWorld();
     world.maintain({ action: 'Drain', nodes: ['pve1'] });
     await world.run(60_000);
