@@ -11,7 +11,6 @@ import {
 } from '../../support/maintenance/stop-world.ts';
 import { searchUnless } from '../../support/properties/searches.ts';
 
-const OVER_A_DAY_MINUTES = 25 * 60;
 const JULY = [{ schedule: '0 1 1 7 *', duration: '5h' }];
 
 describe('a new reboot with the name of one that was pruned during a stop', function () {
@@ -36,6 +35,12 @@ describe('a new reboot with the name of one that was pruned during a stop', func
   function restart(world: StopWorld): void {
     world.killOperator();
     world.startOperator();
+  }
+
+  /** Lets 25 hours pass. The operator probes rarely meanwhile, because probes would take most of the test's time. */
+  async function passOverADay(world: StopWorld): Promise<void> {
+    await world.patch(PVE_CLUSTERS, 'lab', { spec: { probeInterval: '15m' } });
+    await world.passMinutes(25 * 60);
   }
 
   const removePolicy = ({ client, namespace }: StopWorld) =>
@@ -135,7 +140,7 @@ describe('a new reboot with the name of one that was pruned during a stop', func
     it(`runs a day later, even just after a restart, if ${how}${searchUnless(command === 'stop --all')}`, async () => {
       const world = await pruned(command);
       for (const words of end) await world.type(words);
-      await world.passMinutes(OVER_A_DAY_MINUTES);
+      await passOverADay(world);
       restart(world);
       expect(await runsAfterCommit(world)).to.equal(true);
     });
@@ -143,7 +148,7 @@ describe('a new reboot with the name of one that was pruned during a stop', func
 
   it('inherits the stop a day later if the policy is still stopped @search', async () => {
     const world = await pruned('stop --all');
-    await world.passMinutes(OVER_A_DAY_MINUTES);
+    await passOverADay(world);
     expect(await runsAfterCommit(world)).to.equal(false);
   });
 
@@ -159,14 +164,14 @@ describe('a new reboot with the name of one that was pruned during a stop', func
     await world.passMinutes(1);
     await world.type('stop --all');
     await world.type('resume trial');
-    await world.passMinutes(OVER_A_DAY_MINUTES);
+    await passOverADay(world);
     expect(await runsAfterCommit(world)).to.equal(false);
   });
 
   it('inherits the stop a day later if every other object was pruned too', async () => {
     const world = await pruned('stop --all');
     await removePolicy(world);
-    await world.passMinutes(OVER_A_DAY_MINUTES);
+    await passOverADay(world);
     expect(await runsAfterCommit(world)).to.equal(false);
   });
 });

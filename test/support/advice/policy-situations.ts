@@ -1,6 +1,11 @@
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
-import { BALANCE_POLICIES, NODE_MAINTENANCES, type StoredPolicy } from '../../../src/resources/kinds.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  PVE_CLUSTERS,
+  type StoredPolicy,
+} from '../../../src/resources/kinds.ts';
 import { apiError } from '../kubernetes/fake-api-client.ts';
 import { MAINTAINER_TOKEN } from '../lab/balance-scenario.ts';
 import { stateOf } from '../lab/lab-objects.ts';
@@ -95,7 +100,13 @@ export const settling = operatorSituation(
 
 export const dailyLimit = operatorSituation(
   'a policy that has used up its daily limit',
-  { proxmox: TWO_HOT_NODES, policy: { interval: '7h', maxMigrationsPerDay: 1 }, passes: true },
+  {
+    proxmox: TWO_HOT_NODES,
+    policy: { interval: '7h', maxMigrationsPerDay: 1 },
+    // Probes would take most of the time that the day of waiting costs.
+    prepare: (world) => world.patch(PVE_CLUSTERS, 'lab', { spec: { probeInterval: '50m' } }),
+    passes: true,
+  },
   AT_THE_TIME,
 );
 

@@ -18,7 +18,7 @@ describe('while a maintenance runs, BalancePolicies', () => {
   it('start no migration while the maintenance works on a node, and say so in the condition Ready', async () => {
     const world = createPolicyWorld();
     world.apply('lab', BALANCING);
-    world.maintain({ onlyIf: 'Always' });
+    world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'Always' });
     const reasons = new Set<string | undefined>();
     const over = await world.run(6 * HOUR, () => {
       const isAtWork = ['Draining', 'Rebooting', 'Settling'].includes(

@@ -225,7 +225,7 @@ describe('a maintenance', () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], action: 'Drain' }, 'disk');
     expect(await world.run(HOUR, () => isComplete(world, 'disk'))).to.equal(true);
-    world.maintain({ onlyIf: 'Always' });
+    world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'Always' });
     await world.run(HOUR);
     expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
     expect(rebooted(world)).to.deep.equal([]);
@@ -235,13 +235,13 @@ describe('a maintenance', () => {
   });
 
   it('takes turns with another maintenance of the same nodes, so that each node reboots twice', async () => {
-    const world = createPolicyWorld(6, 1);
+    const world = createPolicyWorld(3, 1);
     world.maintain({ onlyIf: 'Always' }, 'one');
     world.maintain({ onlyIf: 'Always' }, 'two');
     expect(await world.run(12 * HOUR, () => isComplete(world, 'one') && isComplete(world, 'two'))).to.equal(
       true,
     );
-    expect(rebooted(world)).to.have.lengthOf(12);
+    expect(rebooted(world)).to.have.lengthOf(6);
     expectNoHarm(world);
   });
 

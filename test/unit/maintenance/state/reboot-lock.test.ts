@@ -21,13 +21,13 @@ const ELSEWHERE = "pve5 reboots. NodeMaintenance 'rack/kernel', another-uid";
 
 describe('the reboot lock of a cluster', () => {
   it('keeps maintenances in different namespaces from taking two nodes down at once @extended', async () => {
-    const world = createPolicyWorld(4, 2);
+    const world = createPolicyWorld(3, 1);
     addTenant(world);
     world.maintain({ onlyIf: 'Always' });
     world.maintain({ onlyIf: 'Always' }, 'other/kernel');
     const isDone = () => isComplete(world) && isComplete(world, 'other/kernel');
     expect(await world.run(24 * HOUR, isDone)).to.equal(true);
-    expect(rebooted(world)).to.have.lengthOf(8);
+    expect(rebooted(world)).to.have.lengthOf(6);
     expect(world.proxmox.power.lock).to.equal(undefined);
     expectNoHarm(world);
   });

@@ -18,6 +18,8 @@ function fullStatus(): BalancePolicyStatus {
 describe('a policy whose status is full', () => {
   it('has the end of its migration recorded, in place of the oldest entries of its history @extended', async () => {
     const world = createSerialPolicyWorld({ historyLimit: 200 });
+    // Each poll of a full status is costly.
+    world.proxmox.course(100, { milliseconds: 3_000 });
     await world.run(HOUR_MS, () => inFlight(world).some(({ upid }) => upid !== undefined));
     const [entry] = inFlight(world);
     const full = fullStatus();
