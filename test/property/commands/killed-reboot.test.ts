@@ -20,7 +20,7 @@ describe('cslb reboot that is killed and run again', function () {
     const { calls, writes } = await rebootWithCrash();
     expect(calls).to.be.above(100);
     // The last call forgets the finished maintenance, after the command has reported its success.
-    for (const at of sampledKills(callsUpTo(calls - 1), writes, 3)) {
+    for (const at of sampledKills(callsUpTo(calls - 1), writes, 5)) {
       const { code, proxmox, held, output } = await rebootWithCrash(at);
       const what = `crash at ${at}:\n${output}`;
       expect(code, what).to.equal(0);
@@ -41,7 +41,7 @@ describe('cslb reboot that is killed and run again', function () {
 
   it('reboots each node once, between its two steps, wherever at a gate the kill happened @sampled', async () => {
     const flags = { 'before-reboot': 'before', 'after-reboot': 'after' };
-    for (const at of sampled(await callsAtSteps(flags), (call) => call % 3 === 0)) {
+    for (const at of sampled(await callsAtSteps(flags), (call) => call % 5 === 0)) {
       const { code, proxmox, steps, output } = await rebootWithCrash(at, flags);
       const what = `crash at ${at}:\n${output}`;
       const rebooted = proxmox.power.reboots.map(({ node }) => node);

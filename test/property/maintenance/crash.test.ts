@@ -25,8 +25,8 @@ function begin(spec: object = {}): PolicyWorld {
 describe('an interrupted rolling reboot', () => {
   // Reconcile timeouts are rare, so they are tried only at every fifth call.
   for (const [when, what, step, sampleDivisor] of [
-    ['After', 'the operator is killed at any', 1, 6],
-    ['Late', 'a reconcile times out at an', 5, 2],
+    ['After', 'the operator is killed at any', 1, 10],
+    ['Late', 'a reconcile times out at an', 5, 4],
   ] as const) {
     it(`reboots each node and restarts its guests exactly once if ${what} API call @sampled`, async () => {
       const undisturbed = begin();
@@ -76,7 +76,7 @@ describe('when the operator is killed at any API call, a maintenance with gates'
     const undisturbed = begin(GATED);
     const calls = await callsAtGates(undisturbed);
     expect(calls.length).to.be.above(40);
-    for (const at of sampledKills(calls, undisturbed.ioWrites, 3)) {
+    for (const at of sampledKills(calls, undisturbed.ioWrites, 5)) {
       const world = begin(GATED);
       world.crashAt({ at, when: at % 7 === 0 ? 'Late' : 'After' });
       const passed = await passGates(world);

@@ -14,7 +14,7 @@ import { createDice } from '../../support/soak/dice.ts';
 
 const FIRST_DRAWN_SEED = 100 * Number(process.env.PROPERTY_SEED ?? 1);
 const SEEDS = taggedSeeds(
-  { extended: [1, 2], search: [3, 4, 5, 6, 7, 8] },
+  { extended: [1], search: [2, 3, 4, 5, 6, 7, 8] },
   Array.from({ length: 30 }, (_, at) => FIRST_DRAWN_SEED + at),
 );
 const MEMORY_LIMIT = 0.92;

@@ -8,7 +8,7 @@ import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { taggedSeeds } from '../../support/properties/searches.ts';
 
-const KEPT_SEEDS = { extended: [1, 3], search: [2, 4, 5, 6] };
+const KEPT_SEEDS = { extended: [3], search: [1, 2, 4, 5, 6] };
 const SEEDS = Number(process.env.ROUND_TRIP_SEEDS ?? 30);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);

@@ -33,6 +33,12 @@ export function sampled<T>(
   return tier ? cases.filter((one) => isInSample(one) !== (tier === 'search')) : cases;
 }
 
+/** Returns the moments at which a `@sampled` test disturbs its world, from `first` to below `end`. The sample has every third. */
+export function sampledMoments(first: number, end: number, step: number): readonly number[] {
+  const turns = [...Array(Math.ceil((end - first) / step)).keys()];
+  return sampled(turns, (turn) => turn % 3 === 0).map((turn) => first + turn * step);
+}
+
 /** Returns the faults that a `@sampled` test tries on its n-th read. In the sample, the reads take turns with the faults. */
 export function sampledFaults<T>(faults: readonly T[], turn: number): readonly T[] {
   return sampled(faults, (fault) => fault === faults[turn % faults.length]);

@@ -8,6 +8,7 @@ import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 const NODE_GIB = 100;
 /** What the default of `relieveAbove.memory` allows on such a node. */
@@ -57,17 +58,17 @@ function place(hosts: readonly Host[], sizeGib: number) {
 }
 
 describe('compared with trying every node of a small cluster, the node for a new guest', () => {
-  it('is the emptiest node if no guest is stopped', () => {
+  it('is the emptiest node if no guest is stopped @sampled', () => {
     fc.assert(
       fc.property(anyHosts(0), anySize, (hosts, size) => {
         const { chosen, leastGib } = place(hosts, size);
         expect(chosen?.nowGib).to.equal(leastGib > NODE_GIB ? undefined : leastGib);
       }),
-      { numRuns: 120 },
+      sampledRuns(120),
     );
   });
 
-  it('has room if any node has, and also room for its stopped guests if any node has', () => {
+  it('has room if any node has, and also room for its stopped guests if any node has @sampled', () => {
     fc.assert(
       fc.property(anyHosts(1), anySize, (hosts, size) => {
         const { choice, nodes, chosen, leastGib } = place(hosts, size);
@@ -77,7 +78,7 @@ describe('compared with trying every node of a small cluster, the node for a new
         if (nodes.some(({ laterGib }) => laterGib <= LIMIT_GIB))
           expect(chosen?.laterGib).to.be.at.most(LIMIT_GIB);
       }),
-      { numRuns: 120 },
+      sampledRuns(120),
     );
   });
 });

@@ -213,7 +213,7 @@ describe('a maintenance that shuts down a Kubernetes Node', () => {
     await runUntil(whole, () => stateOf(whole, 'pve3') === 'Drained');
     const first = whole.ioCalls;
     await finish(whole);
-    for (const at of sampledKills(callsUpTo(whole.ioCalls).slice(first - 1), whole.ioWrites)) {
+    for (const at of sampledKills(callsUpTo(whole.ioCalls).slice(first - 1), whole.ioWrites, 2)) {
       const world = worldWithWorker();
       world.crashAt({ at, when: 'After' });
       await finish(world);

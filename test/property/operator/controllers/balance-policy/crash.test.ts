@@ -8,7 +8,7 @@ import {
   messageOf,
 } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
-import { sampled } from '../../../../support/properties/searches.ts';
+import { sampled, sampledMoments } from '../../../../support/properties/searches.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -71,9 +71,9 @@ describe('an operator that is interrupted while it balances', () => {
     expect(told).to.be.greaterThan(calls / 4);
   });
 
-  it('neither loses nor repeats a migration if it is killed again during its recovery @extended', async () => {
+  it('neither loses nor repeats a migration if it is killed again during its recovery @extended @sampled', async () => {
     const { calls } = await undisturbed();
-    for (let at = 1; at <= calls; at += 3) {
+    for (const at of sampledMoments(1, calls + 1, 3)) {
       const world = begin();
       world.crashAt({ at, when: 'After' });
       await world.run(HOUR_MS, () => world.ioCalls >= at);

@@ -16,7 +16,7 @@ import {
   messageOf,
   outcomes,
 } from '../../../../support/policies/policy-assertions.ts';
-import { sampledKills, sampledRuns } from '../../../../support/properties/searches.ts';
+import { sampledKills, sampledMoments, sampledRuns } from '../../../../support/properties/searches.ts';
 import type { TaskScript } from '../../../../support/proxmox-cluster/fake-task.ts';
 
 const SECOND_MS = 1_000;
@@ -24,8 +24,8 @@ const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('guests that HA moves together', () => {
-  it('get one migrate request and at most one history entry, whenever the status is wiped', async () => {
-    for (let at = 100; at < 80_000; at += 1_300) {
+  it('get one migrate request and at most one history entry, whenever the status is wiped @sampled', async () => {
+    for (const at of sampledMoments(100, 80_000, 1_300)) {
       const world = createGroupWorld();
       await world.run(at);
       world.wipeStatus();
@@ -41,8 +41,8 @@ describe('guests that HA moves together', () => {
     }
   });
 
-  it('are followed to a successful end, whenever the operator restarts during their migration', async () => {
-    for (let at = 500; at < 90_000; at += 3_500) {
+  it('are followed to a successful end, whenever the operator restarts during their migration @sampled', async () => {
+    for (const at of sampledMoments(500, 90_000, 3_500)) {
       const world = createGroupWorld();
       const slow: TaskScript = { milliseconds: 40 * SECOND_MS };
       world.proxmox.course(102, slow);

@@ -9,7 +9,7 @@ import {
   outcomes,
 } from '../../../../support/policies/policy-assertions.ts';
 import type { PolicyWorld } from '../../../../support/policies/policy-world.ts';
-import { sampledKills } from '../../../../support/properties/searches.ts';
+import { sampledKills, sampledMoments } from '../../../../support/properties/searches.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
@@ -20,8 +20,8 @@ function requestsFor(world: PolicyWorld, vmid: number): number {
 }
 
 describe('a guest that HA manages', () => {
-  it('is followed to a successful end, whenever the operator restarts during its migration', async () => {
-    for (let at = 500; at < 70_000; at += 1_500) {
+  it('is followed to a successful end, whenever the operator restarts during its migration @sampled', async () => {
+    for (const at of sampledMoments(500, 70_000, 1_500)) {
       const world = createHaWorld();
       await world.run(at);
       world.restart();
@@ -31,8 +31,8 @@ describe('a guest that HA manages', () => {
     }
   });
 
-  it('gets only one migrate request, even if the status is wiped while HA has the request', async () => {
-    for (let at = 500; at < 50_000; at += 1_500) {
+  it('gets only one migrate request, even if the status is wiped while HA has the request @sampled', async () => {
+    for (const at of sampledMoments(500, 50_000, 1_500)) {
       const world = createHaWorld();
       await world.run(at);
       world.wipeStatus();

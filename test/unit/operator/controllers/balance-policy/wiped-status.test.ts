@@ -8,13 +8,14 @@ import {
 } from '../../../../support/policies/policy-assertions.ts';
 import type { PolicyWorld } from '../../../../support/policies/policy-world.ts';
 import { createSerialPolicyWorld } from '../../../../support/policies/serial-policy-world.ts';
+import { sampledMoments } from '../../../../support/properties/searches.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('a policy whose status is wiped', () => {
-  it('records every task exactly once, whenever the wipe happens @extended', async () => {
-    for (let at = 0; at < 60_000; at += 1_700) {
+  it('records every task exactly once, whenever the wipe happens @extended @sampled', async () => {
+    for (const at of sampledMoments(0, 60_000, 1_700)) {
       const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
       await world.run(at);
       const before = history(world).flatMap(({ upid }) => upid ?? []);
@@ -111,8 +112,8 @@ describe('a policy whose status is wiped', () => {
     ['the mode Approve', () => createSerialPolicyWorld({ mode: 'Approve' })],
     ['a policy that is suspended by now', () => createSerialPolicyWorld()],
   ] as const) {
-    it(`keeps and records every running migration with ${what} @extended`, async () => {
-      for (let at = 5_000; at < 40_000; at += 5_100) {
+    it(`keeps and records every running migration with ${what} @extended @sampled`, async () => {
+      for (const at of sampledMoments(5_000, 40_000, 5_100)) {
         const world = open();
         await world.run(1_000);
         const { plan } = world.policy().status ?? {};
