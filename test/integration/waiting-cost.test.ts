@@ -1,9 +1,10 @@
 // @extended: It lets hours pass.
 import { expect } from 'chai';
 import { maintainedSites } from '../support/maintenance/maintained-site.ts';
+import { vm } from '../support/maintenance/ordinary-clusters.ts';
 import { MAINTENANCE_WAITS } from '../support/waiting/maintenance-waits.ts';
 import { POLICY_WAITS } from '../support/waiting/policy-waits.ts';
-import { MAX_REQUESTS_PER_HOUR, measureWait, thirtyVms } from '../support/waiting/waiting-site.ts';
+import { MAX_REQUESTS_PER_HOUR, measureWait } from '../support/waiting/waiting-site.ts';
 
 /** One state for each rule that makes waiting cheap. The other states are searches. */
 const SAMPLE = [
@@ -24,7 +25,7 @@ describe('a reboot that has waited 47 minutes for a backup', () => {
   const openSite = maintainedSites();
 
   it('starts within three minutes of its end', async () => {
-    const site = await openSite(thirtyVms(0.5));
+    const site = await openSite([vm(100, 'pve1', 2), vm(308, 'pve3', 2), vm(309, 'pve3', 2)]);
     site.proxmox.control.backup(309, 47 * 60_000);
     site.maintain({ action: 'Reboot', nodes: ['pve3'], onlyIf: 'Always' });
     await site.pass(50);

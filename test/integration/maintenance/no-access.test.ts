@@ -13,7 +13,7 @@ import { policySpec } from '../../support/policies/policy-spec.ts';
 import { searchUnless } from '../../support/properties/searches.ts';
 
 const GUESTS = [vm(100, 'pve1', 8), vm(200, 'pve2', 8), vm(201, 'pve2', 8, { pool: 'lab/secret' })];
-const REBOOT = { nodes: ['pve2'], onlyIf: 'Always' };
+const REBOOT = { nodes: ['pve2'], onlyIf: 'Always', afterwards: 'Stay' };
 const [OPERATOR = expect.fail()] = ordinaryCluster([]).users;
 const PRIVILEGES = OPERATOR.acl?.[0]?.privileges ?? [];
 

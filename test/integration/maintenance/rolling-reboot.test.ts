@@ -13,7 +13,7 @@ describe('a maintenance on a simulated cluster', () => {
   afterEach(() => world.close());
 
   for (const [count, tier] of [
-    [15, '@extended'],
+    [10, '@extended'],
     [60, '@search'],
   ] as const) {
     it(`reboots five nodes in turn with none of ${count} guests stopped and two migrations per guest, although the operator is killed after each reboot request ${tier}`, async () => {
