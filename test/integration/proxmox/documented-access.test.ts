@@ -9,6 +9,7 @@ import {
   documentedAccess,
   userWith,
 } from '../../support/documentation/documented-access.ts';
+import { searchUnless } from '../../support/properties/searches.ts';
 import { testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { everythingScenario } from '../../support/simulator/everything.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
@@ -97,7 +98,7 @@ describe('the narrowest access of docs/guides/proxmox.md', () => {
   }
 
   for (const release of ['8.4', '9.1', '9.2'] as const) {
-    it(`lets the operator see and do on ${release} whatever the role on / does`, async () => {
+    it(`lets the operator see and do on ${release} whatever the role on / does${searchUnless(release !== '9.1')}`, async () => {
       const narrow = await use(release, NARROW);
       expect(narrow.missingPrivileges).to.deep.equal([]);
       expect(narrow.refused).to.deep.equal([]);

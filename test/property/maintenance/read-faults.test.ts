@@ -21,7 +21,7 @@ import {
 } from '../../support/policies/kubernetes-nodes.ts';
 import { isComplete, rebooted, stateOf } from '../../support/policies/maintenance-assertions.ts';
 import type { PolicyWorld } from '../../support/policies/policy-world.ts';
-import { sampledFaults } from '../../support/properties/searches.ts';
+import { sampled, sampledFaults } from '../../support/properties/searches.ts';
 
 /** True states that forbid the reboot of pve1. Each starts once the node is drained, and stays. */
 const HAZARDS: Readonly<Record<string, (world: PolicyWorld) => unknown>> = {
@@ -169,6 +169,12 @@ function pickCall(pick: Choose, states: readonly string[]): number {
   return pick([states.indexOf(state), states.lastIndexOf(state)]);
 }
 
+/** Returns a selection whose sample has one fault of every other read, beginning with the read `first`. */
+function everyOtherRead(first: 0 | 1) {
+  return (faults: readonly string[], turn: number) =>
+    turn % 2 === first ? sampledFaults(faults, Math.floor(turn / 2)) : sampled(faults, () => false);
+}
+
 describe('when one read fails, is stale or is incomplete, a maintenance', () => {
   it("never requests a reboot that the cluster's real state forbids @sampled", () =>
     tryEachFault(
@@ -183,7 +189,7 @@ describe('when one read fails, is stale or is incomplete, a maintenance', () => 
   it('completes and cleans up if the fault is temporary @sampled', () =>
     tryEachFault(
       (pick, states) => ({ from: pickCall(pick, states), count: pick([1, 2, 4]) }),
-      sampledFaults,
+      everyOtherRead(0),
     ));
 
   it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent @sampled', () =>
@@ -192,6 +198,6 @@ describe('when one read fails, is stale or is incomplete, a maintenance', () => 
         from: pickCall(pick, states),
         count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
       }),
-      (faults, turn) => sampledFaults(faults, turn + 1),
+      everyOtherRead(1),
     ));
 });

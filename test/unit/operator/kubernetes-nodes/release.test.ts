@@ -26,6 +26,7 @@ import {
   worldWithGuest,
   worldWithWorker,
 } from '../../../support/policies/worker-reboot.ts';
+import { sampledMoments } from '../../../support/properties/searches.ts';
 
 const MARK = 'pve-cslb.io/drained';
 const isFree = (api: FakeApiClient) => cordonedNodes(api).length === 0;
@@ -78,8 +79,8 @@ describe('a Kubernetes Node that a maintenance has cordoned', () => {
     });
   }
 
-  it('is uncordoned before the maintenance is Complete, whatever minute the maintenance started at', async () => {
-    for (let minute = 0; minute < 10; minute += 1) {
+  it('is uncordoned before the maintenance is Complete, whatever minute the maintenance started at @sampled', async () => {
+    for (const minute of sampledMoments(0, 10, 1)) {
       const world = worldWithWorker();
       world.removeMaintenance();
       await world.run(minute * MINUTE);

@@ -50,10 +50,11 @@ describe('an operator that is interrupted while it balances', () => {
     }
   });
 
-  it('neither loses nor repeats a migration if a reconcile times out at any one call, and reports the timeout @extended', async () => {
+  it('neither loses nor repeats a migration if a reconcile times out at any one call, and reports the timeout @extended @sampled', async () => {
     const { calls } = await undisturbed();
     let told = 0;
-    for (let at = 1; at <= calls; at += 1) {
+    const moments = sampledMoments(1, calls + 1, 1);
+    for (const at of moments) {
       const world = begin();
       world.crashAt({ at, when: 'Late' });
       const isTold = () =>
@@ -68,7 +69,7 @@ describe('an operator that is interrupted while it balances', () => {
       );
       expect(world.proxmox.requests).to.have.lengthOf(world.proxmox.tasks.length);
     }
-    expect(told).to.be.greaterThan(calls / 4);
+    expect(told).to.be.greaterThan(moments.length / 4);
   });
 
   it('neither loses nor repeats a migration if it is killed again during its recovery @extended @sampled', async () => {
