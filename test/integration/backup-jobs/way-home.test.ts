@@ -79,7 +79,7 @@ describe('the return after a reboot', () => {
     return site;
   }
 
-  it('gives way to a relief, and brings its guest home after the job', async () => {
+  it('gives way to a relief, and brings its guest home after the job @search', async () => {
     const site = await awaitJobBesideFullNode();
     await site.pass(16);
     expect(site.condition('Ready')?.message).to.include('so policies may first relieve a full node');

@@ -224,7 +224,7 @@ describe('the operator, while migrations fail,', function () {
   for (const [seed, failuresIfRepeated] of DRAWN_LABS) {
     const { fault, spec, scenario, fails } = drawFailingLab(seed);
 
-    it(`fails less than ${failuresIfRepeated} times in a day of drawn lab ${seed}, whose fault is ${fault}${searchUnless(seed === 12)}`, async () => {
+    it(`fails less than ${failuresIfRepeated} times in a day of drawn lab ${seed}, whose fault is ${fault} @search`, async () => {
       const site = await openSite(scenario);
       await site.pass(10);
       const start = site.clock.now();

@@ -160,7 +160,7 @@ describe("a reboot's return that meets an obstacle", () => {
     });
   }
 
-  it('says why a guest cannot return, stays Ready, and gives up two minutes later', async () => {
+  it('says why a guest cannot return, stays Ready, and gives up two minutes later @search', async () => {
     const site = await returning();
     for (const vmid of site.others) site.proxmox.control.configureGuest(vmid, { hostpci0: '0000:01:00.0' });
     await site.until(() => site.condition('Ready')?.message.includes('cannot return now') === true);

@@ -12,7 +12,7 @@ import {
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { taggedSeeds } from '../../support/properties/searches.ts';
 
-const KEPT_SEEDS = { extended: [1, 2, 3], search: [4, 5, 6, 7, 8, 9] };
+const KEPT_SEEDS = { extended: [1], search: [2, 3, 4, 5, 6, 7, 8, 9] };
 const SEEDS = Number(process.env.BAD_BOOT_SEEDS ?? 45);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);
