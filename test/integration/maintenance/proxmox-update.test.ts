@@ -39,7 +39,7 @@ function placesOf(
 }
 
 describe('an update from Proxmox VE 9.2 to 9.3.1 at the gate of a rolling reboot, beside an Automatic policy,', () => {
-  describe('with the operator @search', () => {
+  describe('with the operator', () => {
     const open = historySites();
 
     it('leaves every guest running at home, and keeps the whole history', async () => {

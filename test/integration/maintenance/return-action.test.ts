@@ -300,7 +300,7 @@ describe('a drain whose action is changed to Return', function () {
     ],
   };
   for (const [title, [reason, provoke, cure]] of Object.entries(OBSTACLES))
-    it(`goes on after ${title} has interrupted it for longer than timeouts.drain${searchUnless(reason === 'OutsideWindow')}`, async () => {
+    it(`goes on after ${title} has interrupted it for longer than timeouts.drain${searchUnless(reason === 'OutsideWindow' || reason === 'GuestHarmed')}`, async () => {
       const own = [300, 301, 302].map((vmid) =>
         vm(vmid, 'pve3', 8, { disks: [{ storage: 'zfs', size: '200Gi' }], config: { onboot: 1 } }),
       );
@@ -347,7 +347,7 @@ describe('a drain whose action is changed to Return', function () {
     expect(site.away()).to.deep.equal([300]);
   });
 
-  it('waits while another maintenance holds the lock @search', async () => {
+  it('waits while another maintenance holds the lock', async () => {
     const site = await drained();
     site.proxmox.cluster.pools.set('pve-cslb-reboot', {
       name: 'pve-cslb-reboot',

@@ -135,7 +135,7 @@ describe('a reboot with a window', function () {
     container(103, 'pve1', 1),
   ];
 
-  it('brings VMs and tied containers home after the window has closed, and other containers in the next one @search', async () => {
+  it('brings VMs and tied containers home after the window has closed, and other containers in the next one', async () => {
     const site = await open(MIXED, {});
     await site.until(() => site.entry()?.state === 'Settling');
     site.closeWindow();
