@@ -165,7 +165,7 @@ export function fitStatus<S extends object>({ kind }: KindWithStatus, status: S)
 }
 
 /** The maximum status size. Even with the largest spec, an object stays below half of etcd's size limit. */
-export const MAX_STATUS_BYTES = 608 * 1024;
+export const MAX_STATUS_BYTES = 610 * 1024;
 
 /**
  * Drops the oldest `status.history` entries until the status fits `MAX_STATUS_BYTES`. A maintenance first drops its nodes'

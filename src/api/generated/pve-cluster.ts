@@ -208,7 +208,7 @@ export interface PveClusterStatus {
     readonly problem?: string;
   };
   /**
-   * The finished migrations of all policies and maintenances of this PveCluster, newest first. They outlive their owners. The oldest are dropped if the status exceeds 608 KiB.
+   * The finished migrations of all policies and maintenances of this PveCluster, newest first. They outlive their owners. The oldest are dropped if the status exceeds 610 KiB.
    */
   readonly history?: readonly ClusterHistoryEntry[];
   /**
@@ -647,6 +647,10 @@ export interface Incident {
    * Whether the credentials could not move that container back. The incident then counts until the node boots, or a user retries it or accepts the harm.
    */
   readonly stranded?: boolean;
+  /**
+   * When a user accepted a stranded container's harm. The node's day then counts from this time.
+   */
+  readonly acceptedTime?: string;
   /**
    * Whether a later guest of the other type has run there for ten minutes. The incident then counts only for guests of its own type.
    */

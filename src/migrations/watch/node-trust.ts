@@ -82,7 +82,8 @@ export function liveIncidents({ incidents = [] }: WatchRecord, now: number): rea
 
 /**
  * Returns the starts that nodes have failed within a day, unless the node has booted or run that guest since, or a user
- * has retried it. A start that has stranded its container counts for as long as the node is known not to have booted.
+ * has retried it. A start that has stranded its container counts for as long as the node is known not to have booted,
+ * or until a day after its acceptance.
  *
  * @param bootTimeOf Returns undefined for a node whose last boot is unknown.
  */
@@ -95,9 +96,9 @@ export function unrepairedStarts(
   const listedStarts = (record.harmedGuests ?? [])
     .filter((guest) => harmStateOf(guest) === 'RunsElsewhere' && !hasExpired(guest, now))
     .map(({ target, vmid, type, harmTime }) => ({ node: target, vmid, type, time: harmTime }));
-  const incidents = (record.incidents ?? []).filter(({ node, time, failedStart, stranded }) => {
+  const incidents = (record.incidents ?? []).filter(({ node, time, acceptedTime, failedStart, stranded }) => {
     const outlastsDay = stranded && bootTimeOf(node) !== undefined;
-    return failedStart && (outlastsDay || isTimeWithinSpan(time, FAILURE_RETENTION_MS, now));
+    return failedStart && (outlastsDay || isTimeWithinSpan(acceptedTime ?? time, FAILURE_RETENTION_MS, now));
   });
   const starts = [...incidents, ...listedStarts];
   return starts.filter(({ node, time }) => Date.parse(time) >= (bootTimeOf(node) ?? 0));
@@ -119,7 +120,10 @@ export function isForgiven(guest: HarmedGuest, target: BootedNode | undefined, n
 export function withIncident(record: WatchRecord, incident: Incident): WatchRecord {
   const now = Date.parse(incident.time);
   const otherIncidents = (record.incidents ?? [])
-    .filter(({ stranded, time }) => stranded || isTimeWithinSpan(time, FAILURE_RETENTION_MS, now))
+    .filter(
+      ({ stranded, time, acceptedTime }) =>
+        stranded || isTimeWithinSpan(acceptedTime ?? time, FAILURE_RETENTION_MS, now),
+    )
     .filter(({ node, vmid }) => node !== incident.node || vmid !== incident.vmid);
   return { ...record, incidents: [...otherIncidents, incident].slice(-CLUSTER_LIMITS.incidents) };
 }

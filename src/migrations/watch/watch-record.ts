@@ -148,7 +148,7 @@ export function withState({ locked: _, detail: __, ...guest }: HarmedGuest, harm
  * Accepts the harm that was listed until a time. Later harm stays open, because the user has not seen it. An
  * entry is kept only so that its node accepts no guests. A node that has stranded a container opens at once if that
  * container has left it, and no maintenance is stalled by harm. Otherwise its user may only want the work to go on,
- * without a repair, so the node stays closed for the usual day.
+ * without a repair, so the node stays closed for a day from now.
  */
 export function withAcceptance(
   record: WatchRecord,
@@ -164,7 +164,7 @@ export function withAcceptance(
     isMaintenanceStalled || listedGuests.some((guest) => guest.vmid === vmid && guest.node === node);
   const unrepairedIncidents = (record.incidents ?? [])
     .filter((incident) => hasStrandedBy(incident, cutoffTime) && isUnrepaired(incident))
-    .map(({ stranded: _, ...incident }) => incident);
+    .map(({ stranded: _, ...incident }) => ({ ...incident, acceptedTime: formatTime(now) }));
   const harmedGuests = listedGuests.flatMap((guest) => {
     if (harmStateOf(guest) === 'Accepted' || !isAcceptedBy(guest, cutoffTime)) return [guest];
     return suspectedNode(guest) === undefined ? [] : [{ ...guest, acceptedTime: formatTime(now) }];

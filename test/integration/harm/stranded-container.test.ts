@@ -107,6 +107,18 @@ describe('a policy whose token cannot bring back a container that pve2 does not 
     await site.until(() => site.arrivals() > 1);
   });
 
+  it('keeps pve2 closed if the harm is accepted only on the second day, and the container is then moved back', async () => {
+    const site = await strand();
+    await site.passWithoutOperator(DAY_MINUTES + 60);
+    site.accept();
+    await site.pass(2);
+    await site.moveBack();
+    await site.passWithoutOperator(8 * 60);
+    await site.pass(15);
+    expect([site.arrivals(), site.down()]).to.deep.equal([1, []]);
+    expect(site.ready()).to.contain('pve2 receives no guests for up to a day');
+  });
+
   for (const state of ['running', 'stopped'])
     it(`keeps pve2 closed if the watch first finds the container ${state} on its old node`, async () => {
       const site = await open(GUESTS, { users: SCENARIO.users ?? [] });

@@ -420,7 +420,7 @@ spec:
                 history:
                   description: >-
                     The finished migrations of all policies and maintenances of this PveCluster, newest first. They
-                    outlive their owners. The oldest are dropped if the status exceeds 608 KiB.
+                    outlive their owners. The oldest are dropped if the status exceeds 610 KiB.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: atomic
@@ -900,6 +900,11 @@ spec:
                           Whether the credentials could not move that container back. The incident then
                           counts until the node boots, or a user retries it or accepts the harm.
                         type: boolean
+                      acceptedTime:
+                        description: When a user accepted a stranded container's harm. The node's day then counts from this time.
+                        type: string
+                        format: date-time
+                        maxLength: 20
                       otherTypePassed:
                         description: >-
                           Whether a later guest of the other type has run there for ten minutes. The

@@ -282,7 +282,7 @@ describe('a node that has stranded a container, because the token may not start 
 
   it('stays closed for the usual day after an acceptance for a stalled maintenance, although the container has left it', () => {
     const record = withAcceptance({ ...RECORD, harmedGuests: [MOVED_GUEST] }, msAt(60), msAt(90), true);
-    expect(record.incidents).to.deep.equal([FAILURE]);
+    expect(record.incidents).to.deep.equal([{ ...FAILURE, acceptedTime: timeAt(90) }]);
     expect(record.harmedGuests).to.deep.equal([{ ...MOVED_GUEST, acceptedTime: timeAt(90) }]);
     expect(reasonAt(90, record)).to.contain('receives no guests for up to a day');
     expect(reasonAt(WEEK, { incidents: record.incidents ?? [] })).to.equal(undefined);
@@ -290,9 +290,17 @@ describe('a node that has stranded a container, because the token may not start 
 
   it('stays closed for the usual day after an acceptance while the container is still down there', () => {
     const record = withAcceptance({ ...RECORD, harmedGuests: [DOWN_GUEST] }, msAt(60), msAt(90), false);
-    expect(record.incidents).to.deep.equal([FAILURE]);
+    expect(record.incidents).to.deep.equal([{ ...FAILURE, acceptedTime: timeAt(90) }]);
     expect(reasonAt(90, record)).to.contain('receives no guests for up to a day');
     expect(reasonAt(WEEK, record)).to.equal(undefined);
+  });
+
+  it('stays closed for a day after a late acceptance, also after other harm, unless it has booted since the failure', () => {
+    const acceptedRecord = withAcceptance(RECORD, msAt(60), msAt(WEEK), true);
+    const record = withIncident(acceptedRecord, incident({ node: 'pve3', time: timeAt(WEEK + 60) }));
+    expect(reasonAt(WEEK + 23 * 3_600, record)).to.contain('receives no guests for up to a day');
+    expect(reasonAt(WEEK + 25 * 3_600, record)).to.equal(undefined);
+    expect(reasonAt(WEEK + 60, record, 3_600)).to.equal(undefined);
   });
 
   it('loses its incident at an acceptance although other guests are down there, or its container is down elsewhere', () => {
