@@ -32,6 +32,7 @@ describe(`the commands of ${INSTALL_PAGE} for a clone, on an empty cluster,`, ()
     );
     clone.stub('sudo', '"$1" "$2" "$(echo "$3" | sed "s|ROOT_ONLY|$NODE|")"');
     clone.checkOut('1234567');
+    await clone.succeeds([install, ...CONNECT_CLUSTER]);
   });
 
   after(() => clone.close());
@@ -47,7 +48,6 @@ describe(`the commands of ${INSTALL_PAGE} for a clone, on an empty cluster,`, ()
   }
 
   it('install', async () => {
-    await clone.succeeds([install, ...CONNECT_CLUSTER]);
     expect(await names('deployments', 'pve', 'bpol', 'secrets')).to.include.members([
       'deployment.apps/pve-cslb-operator',
       'pvecluster.pve-cslb.io/lab',
@@ -95,7 +95,7 @@ describe(`the commands of ${INSTALL_PAGE} for a clone, on an empty cluster,`, ()
     }
   });
 
-  it('upgrade, with the previous values', async () => {
+  it('upgrade, with the previous values @search', async () => {
     const before = await deployed('image');
     clone.checkOut('89abcde');
     await clone.succeeds([install, ...guide('Upgrade')]);

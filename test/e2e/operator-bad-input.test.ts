@@ -156,7 +156,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
     await lab.policyWhen('younger', 'has migrated', ({ status }) => status?.totals?.succeeded === 1);
   });
 
-  it('two policies on one cluster: ClusterHeld, until the older one lets go', async () => {
+  it('two policies on one cluster: ClusterHeld, until the older one lets go @search', async () => {
     const pve = await lab.addCluster('shared', skewedCluster('shared'));
     await lab.addPolicy('first', { cluster: 'shared', interval: '1h', tolerance: '100%' });
     const first = await lab.policyWhen('first', 'is content', (current) => {

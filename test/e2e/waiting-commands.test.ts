@@ -13,6 +13,7 @@ import { openPluginShell } from '../support/commands/kubectl-plugin.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
+import { searchUnless } from '../support/properties/searches.ts';
 
 describe('a kubectl cslb command that waits for the operator', () => {
   let lab: Lab;
@@ -70,7 +71,7 @@ describe('a kubectl cslb command that waits for the operator', () => {
   });
 
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const)
-    it(`deletes the draft of a dry run if its process group gets ${signal}`, async () => {
+    it(`deletes the draft of a dry run if its process group gets ${signal}${searchUnless(signal !== 'SIGTERM')}`, async () => {
       await lab.addCluster('lab', skewedCluster('lab'));
       // No operator runs, so the draft stays. The plugin creates it only for an operator of its own version.
       const status = JSON.stringify({ status: { operatorVersion: VERSION } });
