@@ -6,11 +6,15 @@ import { conditionOf, history } from '../support/policies/policy-assertions.ts';
 import { createPolicyWorld } from '../support/policies/policy-world.ts';
 import { type ExpectedAlerts, expectAlerts, skipWithoutPromtool } from '../support/prometheus/promtool.ts';
 import type { MetricsScrape } from '../support/prometheus/released-page.ts';
-import { scrapeWorld } from '../support/prometheus/world-scrape.ts';
+import { createScraper } from '../support/prometheus/world-scrape.ts';
 
 const MINUTE_MS = 60_000;
-const MATCHERS =
-  'alertname="PveCslbTargetFailing",severity="warning",namespace="lab",policy="lab",node="pve2"';
+const ALERT = 'PveCslbTargetFailing';
+const MATCHERS = `alertname="${ALERT}",severity="warning",namespace="lab",policy="lab",node="pve2"`;
+
+interface RuleGroup {
+  readonly rules: readonly { readonly alert?: string }[];
+}
 
 /** Two nodes, where every migration to pve2 fails. Prometheus scrapes the operator once a minute. */
 function failingSite() {
@@ -20,6 +24,7 @@ function failingSite() {
   for (const vmid of [150, 151, 152, 153, 154]) proxmox.addGuest(vmid, 'pve1');
   for (const vmid of proxmox.guests.keys()) proxmox.course(vmid, { exitStatus: 'migration aborted' });
   world.apply('lab', { spec: { interval: '5m' } });
+  const scrapeOperator = createScraper(world);
   const scrapes: MetricsScrape[] = [];
   const expected: ExpectedAlerts[] = [];
   let pod = 0;
@@ -35,7 +40,7 @@ function failingSite() {
   async function pass(minutes: number, alert?: 'Firing' | 'Silent'): Promise<void> {
     for (let minute = 0; minute < minutes; minute++) {
       await world.run(MINUTE_MS);
-      record(await scrapeWorld(world), alert);
+      record(await scrapeOperator(), alert);
     }
   }
 
@@ -73,7 +78,13 @@ describe('the alert PveCslbTargetFailing, evaluated by promtool,', () => {
   before(async function () {
     skipWithoutPromtool(this);
     const values = { metrics: { prometheusRule: { enabled: true, renderMode: 'alwaysRender' } } };
-    rules = objectOf(await renderChart({ chart: 'pve-cslb-operator', values }), 'PrometheusRule').spec;
+    const { spec } = objectOf(await renderChart({ chart: 'pve-cslb-operator', values }), 'PrometheusRule');
+    // promtool would evaluate every other alert in each minute too.
+    const groups = (spec as { readonly groups: readonly RuleGroup[] }).groups.map((group) => ({
+      ...group,
+      rules: group.rules.filter(({ alert }) => alert === ALERT),
+    }));
+    rules = { groups };
   });
 
   for (const [duration, hours, tier] of [

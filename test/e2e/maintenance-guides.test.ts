@@ -10,7 +10,11 @@ import {
   expectShown,
   transcriptsOf,
 } from '../support/documentation/documented-blocks.ts';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import {
+  type CommandWorld,
+  openCommandWorld,
+  openQuickCommandWorld,
+} from '../support/maintenance/command-world.ts';
 import { container, HA, nodes, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 
 const MAINTENANCE = 'docs/guides/maintenance.md';
@@ -40,8 +44,8 @@ describe('the output in the guides to maintenance', function () {
   let world: CommandWorld;
   afterEach(() => world.close());
 
-  async function open(cluster: ScenarioDocument): Promise<void> {
-    world = await openCommandWorld(cluster, { strategy: 'Optimize' });
+  async function open(cluster: ScenarioDocument, openWorld = openQuickCommandWorld): Promise<void> {
+    world = await openWorld(cluster, { strategy: 'Optimize' });
   }
 
   /** Runs a command of `kubectl cslb`, answers yes, and returns the output with the manual's namespace. */
@@ -58,7 +62,7 @@ describe('the output in the guides to maintenance', function () {
   }
 
   it('is what kubectl cslb prints for a reboot, and then for a drain and its return', async () => {
-    await open(ROOMY);
+    await open(ROOMY, openCommandWorld);
     expectShown(await expectTranscript('kubectl cslb reboot pve3'), blocksOf(MAINTENANCE, 'text')[0]);
     await expectTranscript('kubectl cslb drain pve2');
     const { control } = world.simulator();
@@ -105,7 +109,7 @@ describe('the output in the guides to maintenance', function () {
   });
 
   it('is what kubectl prints for the scheduled reboot, which then waits for its window', async () => {
-    await open(ROOMY);
+    await open(ROOMY, openCommandWorld);
     const [{ command, output } = expect.fail('The page has no transcript.')] =
       transcriptsOf(SCHEDULED_REBOOTS);
     const [, ...words] = command

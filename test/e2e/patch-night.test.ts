@@ -229,6 +229,8 @@ describe('the recipes of the patch night guide @root', function () {
       const tools = await ensureControlPlane(process.env);
       const inventory = join(folder, 'inventory.ini');
       writeFileSync(inventory, blocksOf(PATCH_NIGHT_RECIPES, 'ini')[0] ?? '');
+      // By default, Ansible looks for a task's result a thousand times a second.
+      writeFileSync(join(folder, '.ansible.cfg'), '[defaults]\ninternal_poll_interval = 0.05\n');
       const files: Readonly<Record<string, string>> = {
         'inventory.ini': inventory,
         'playbook.yml': join(RECIPES, 'playbook.yml'),

@@ -8,7 +8,7 @@ const CORE_SCENARIOS = ['outside-window', 'ha-moves', 'failed-migration', 'quoru
 /** These scenarios write the main parts of each status, or depend on the API server. The others have one in memory. */
 const ON_REAL_SERVER = [
   ...['balances', 'optimize', 'approve', 'ha-moves', 'failed-migration'],
-  ...['drain', 'reboots', 'reboot-gates', 'bad-target'],
+  ...['drain', 'reboot-gates', 'bad-target'],
   ...['leadership-uncertain', 'policy-deleted', 'status-wiped'],
 ];
 /** These slow scenarios repeat with the whole operator what quicker tests of CI show. */

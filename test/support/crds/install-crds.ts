@@ -1,20 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
 import { API_VERSION } from '../../../src/api/resource.ts';
 import { schemaGaps } from '../../../src/api/validation/schema-gaps.ts';
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
-import type { AdminApi, ApiObject } from '../control-plane/admin-api.ts';
+import type { AdminApi } from '../control-plane/admin-api.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { untilServed } from '../control-plane/until-served.ts';
 import { waitFor } from '../processes/wait-for.ts';
-import { CRD_FILES } from './crd-files.ts';
-
-interface Crd extends ApiObject {
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly versions: readonly [{ readonly schema: { readonly openAPIV3Schema: StructuralSchema } }];
-  };
-}
+import { CRD_FILES, type Crd } from './crd-files.ts';
 
 interface OpenApiIndex {
   readonly paths: Readonly<Record<string, { readonly serverRelativeURL: string }>>;
@@ -24,25 +15,21 @@ interface OpenApiDocument {
   readonly components: { readonly schemas: Readonly<Record<string, StructuralSchema>> };
 }
 
+const CURRENT_CRDS: readonly Crd[] = CRD_FILES.map(({ definition }) => definition);
+
 const installed = new WeakMap<ControlPlane, Promise<void>>();
-let current: readonly Crd[] | undefined;
 
 /** Installs the project's CRDs, at most once per control plane. */
 export function installCrds(controlPlane: ControlPlane): Promise<void> {
-  const begun = installed.get(controlPlane) ?? serve(controlPlane, currentCrds());
+  const begun = installed.get(controlPlane) ?? serve(controlPlane, CURRENT_CRDS);
   installed.set(controlPlane, begun);
   return begun;
 }
 
 /** Replaces the installed CRDs, by default with this checkout's. */
-export async function applyCrds(controlPlane: ControlPlane, crds = currentCrds()): Promise<void> {
+export async function applyCrds(controlPlane: ControlPlane, crds = CURRENT_CRDS): Promise<void> {
   await serve(controlPlane, crds);
   await untilPublished(controlPlane, crds);
-}
-
-function currentCrds(): readonly Crd[] {
-  current ??= CRD_FILES.map(({ path }) => parse(readFileSync(path, 'utf8')));
-  return current;
 }
 
 async function serve(controlPlane: ControlPlane, crds: readonly Crd[]): Promise<void> {
@@ -55,7 +42,7 @@ async function serve(controlPlane: ControlPlane, crds: readonly Crd[]): Promise<
  * Waits until the OpenAPI index leads to these CRDs' schemas. The index lags a change by up to a second,
  * which is many minutes for an operator in virtual time.
  */
-export async function untilPublished({ api }: ControlPlane, crds = currentCrds()): Promise<void> {
+export async function untilPublished({ api }: ControlPlane, crds = CURRENT_CRDS): Promise<void> {
   const read = async () => {
     const published = await readPublishedSchemas(api);
     return crds

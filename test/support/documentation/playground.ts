@@ -57,7 +57,8 @@ export async function openPlayground(plugin?: string): Promise<Playground> {
   const bin = join(directory, 'bin');
   mkdirSync(bin);
   if (plugin) symlinkSync(plugin, join(bin, 'kubectl-cslb'));
-  const environment = { PATH: process.env.PATH, GOGC: process.env.GOGC, HOME: directory, KUBERC: 'off' };
+  const { PATH, GOGC, NODE_COMPILE_CACHE } = process.env;
+  const environment = { PATH, GOGC, NODE_COMPILE_CACHE, HOME: directory, KUBERC: 'off' };
   const playground: Playground = {
     directory,
     instructions: output,

@@ -30,6 +30,8 @@ export async function createOperatorAccount(
     namespace,
     values: {
       fullnameOverride: NAME,
+      // Rendering the CRDs would take half of Helm's time.
+      crds: { enabled: false },
       watchNamespaces: namespaces,
       // This is the operator's default name when it runs without the chart.
       leaderElection: { leaseName: 'pve-cslb-operator' },

@@ -2,7 +2,8 @@ import { request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerProcess } from './server-process.ts';
 
-const POLL_MS = 50;
+/** Each poll costs both sides a TLS handshake. */
+const POLL_MS = 250;
 /** The startup timeout. An idle machine needs three seconds. */
 const GIVE_UP_MS = 120_000;
 

@@ -4,7 +4,12 @@ import type { PolicyWorld } from '../policies/policy-world.ts';
 import type { MetricsScrape } from './released-page.ts';
 
 /** Returns what the leading operator serves at `/metrics` for a world's objects. */
-export async function scrapeWorld({ api, clock }: PolicyWorld): Promise<MetricsScrape> {
+export function scrapeWorld(world: PolicyWorld): Promise<MetricsScrape> {
+  return createScraper(world)();
+}
+
+/** Returns a function that scrapes a world repeatedly, without registering the metrics each time. */
+export function createScraper({ api, clock }: PolicyWorld): () => Promise<MetricsScrape> {
   const { registry, leader } = createOperatorMetrics({
     version: '0',
     clock,
@@ -16,5 +21,5 @@ export async function scrapeWorld({ api, clock }: PolicyWorld): Promise<MetricsS
     maintenances: () => api.all('NodeMaintenance'),
   });
   leader.leadershipChanged(true);
-  return parseSamples(await registry.metrics());
+  return async () => parseSamples(await registry.metrics());
 }
