@@ -82,7 +82,7 @@ function isPolicy(object: KubernetesObject): object is StoredPolicy {
 
 export const RELEASES_FOLDER = fileURLToPath(new URL('../../fixtures/released/', import.meta.url));
 
-export const LAST_RELEASE = 'dcc99a6';
+export const LAST_RELEASE = 'a3cf24a';
 /** This release's folder has `stored/`, and its CRDs are used for the releases whose folders have none. */
 export const BASE_RELEASE = '4f16b8b';
 
